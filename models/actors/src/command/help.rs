@@ -71,7 +71,7 @@ fn applies(verb: &str, model: &str, flag: &Arg) -> bool {
     let id = flag.get_id().as_str();
     let is_log = ["raft", "multi-paxos"].contains(&model);
     // Only the default run has deep checks.
-    if id == "deep" || id == "next_voters" && model != "raft" {
+    if id == "deep" || ["next_voters", "then_voters"].contains(&id) && model != "raft" {
         return false;
     }
     match verb {

@@ -58,6 +58,9 @@ struct Given {
     /// Let the voters change to these, such as 1,2,4 to replace server 3 (Raft only)
     #[arg(long, value_name = "SERVERS", value_delimiter = ',')]
     next_voters: Option<Vec<u8>>,
+    /// Let the voters change a second time, to these (Raft only)
+    #[arg(long, value_name = "SERVERS", value_delimiter = ',')]
+    then_voters: Option<Vec<u8>>,
     /// Pass the requests of two clients to the servers as one, as a node does under load
     #[arg(long)]
     batches: bool,
@@ -108,6 +111,7 @@ impl Given {
         if let Some(voters) = self.next_voters {
             scenario.next_voters = voters;
         }
+        scenario.then_voters = self.then_voters.unwrap_or_default();
         scenario.live = self.live;
         scenario.batches = self.batches;
         scenario.late_messages = self.late_messages;
@@ -294,6 +298,10 @@ pub fn bounds(name: Name, scenario: &Scenario) -> String {
         let voters = scenario.next_voters.iter().join(", ");
         parts.push(format!("the voters change to {{{voters}}}"));
     }
+    if !scenario.then_voters.is_empty() {
+        let voters = scenario.then_voters.iter().join(", ");
+        parts.push(format!("they then change to {{{voters}}}"));
+    }
     if let Some(absent) = scenario.absent {
         if scenario.has_absent_learner() {
             parts.push(format!("server {absent} never starts"));
@@ -355,7 +363,7 @@ fn assumptions(scenario: &Scenario, term: &str) -> Vec<String> {
         lines.push(format!("a transfer begins only in the first {term}"));
     }
     if scenario.changes_members() {
-        lines.push("only server 1 begins the membership change".to_owned());
+        lines.push("only server 1 begins the first membership change".to_owned());
     }
     lines
 }

@@ -32,16 +32,20 @@ pub fn requests<L: Log>(scenario: &Scenario) -> Vec<Envelope<Message<L>>> {
         send(FIRST_LEADER, Request::Transfer(Some(server_id(target))));
     }
     if scenario.changes_members() {
-        send(FIRST_LEADER, membership_change(scenario));
+        send(FIRST_LEADER, propose(scenario.first_change()));
+    }
+    if let Some(change) = scenario.second_change() {
+        for server in change.voters.iter() {
+            send(server, propose(change));
+        }
     }
     envelopes
 }
 
-pub fn membership_change<M: Machine>(scenario: &Scenario) -> Request<M> {
-    let change = Membership::new(scenario.first_voters()).change_to(scenario.last_voters());
+pub fn propose<M: Machine>(change: Membership) -> Request<M> {
     let proposal = Proposal::Command {
         origin: None,
-        command: OrMembership::Membership(change.expect("this is the first change")),
+        command: OrMembership::Membership(change),
     };
     Request::Propose(vec![proposal])
 }

@@ -6,6 +6,7 @@ use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::replicated_log::{Index, Membership, Stage, Term};
 
 use super::logs::Log;
+use super::scenario::Scenario;
 use super::state::State;
 
 /// The parts of a server that the invariant reads.
@@ -24,16 +25,47 @@ pub struct Voter {
     latest_step: Step,
 }
 
-/// The steps of a scenario's only membership change.
+/// A scenario's membership changes.
+#[derive(Clone, Copy)]
+pub struct Changes {
+    first_voters: ProcessSet,
+    second: Option<Membership>,
+}
+
+impl Changes {
+    pub fn of(scenario: &Scenario) -> Self {
+        Self {
+            first_voters: scenario.first_voters(),
+            second: scenario.second_change(),
+        }
+    }
+
+    fn step(self, membership: Option<Membership>) -> Step {
+        let phase = Phase::of(membership);
+        match (membership, self.second) {
+            (Some(own), Some(second)) if own.next == second.next => Step::Second(phase),
+            _ => Step::First(phase),
+        }
+    }
+}
+
+/// The memberships of a scenario, in their order.
 #[derive(Clone, Copy, Debug, Hash, PartialEq, PartialOrd)]
 enum Step {
+    First(Phase),
+    Second(Phase),
+}
+
+/// The phases of one membership change.
+#[derive(Clone, Copy, Debug, Hash, PartialEq, PartialOrd)]
+enum Phase {
     Old,
     CatchingUp,
     Joint,
     New,
 }
 
-impl Step {
+impl Phase {
     fn of(membership: Option<Membership>) -> Self {
         match membership.map(|it| it.stage) {
             None => Self::Old,
@@ -54,7 +86,7 @@ pub enum Seat {
 }
 
 impl Seat {
-    pub fn of<L: Log>(state: &State<L>, first_voters: ProcessSet) -> Self {
+    pub fn of<L: Log>(state: &State<L>, changes: Changes) -> Self {
         if let State::Panicked(_) = state {
             return Self::Unknown;
         }
@@ -64,7 +96,7 @@ impl Seat {
         let at = |index: Index| {
             server
                 .membership_at(index)
-                .unwrap_or(Membership::new(first_voters))
+                .unwrap_or(Membership::new(changes.first_voters))
         };
         Self::Taken(Voter {
             id: server.id,
@@ -73,8 +105,8 @@ impl Seat {
             last: server.last,
             electorate: server.leader.map(|leader| at(leader.inherited)),
             committed: at(server.commit),
-            committed_step: Step::of(server.membership_at(server.commit)),
-            latest_step: Step::of(server.membership_at(server.last)),
+            committed_step: changes.step(server.membership_at(server.commit)),
+            latest_step: changes.step(server.membership_at(server.last)),
         })
     }
 }
@@ -98,7 +130,7 @@ enum Decision {
 }
 
 /// The first decision that lacks a quorum. The invariant demands that there is none.
-pub fn missing_quorum(seats: &[&Seat], first_voters: ProcessSet) -> Option<Missing> {
+pub fn missing_quorum(seats: &[&Seat], changes: Changes) -> Option<Missing> {
     let mut all = Vec::new();
     for seat in seats {
         match seat {
@@ -110,7 +142,7 @@ pub fn missing_quorum(seats: &[&Seat], first_voters: ProcessSet) -> Option<Missi
     all.iter().find_map(|server| {
         election(server, &all)
             .or_else(|| commits(server, &all))
-            .or_else(|| end_of_joint_membership(server, &all, first_voters))
+            .or_else(|| end_of_joint_membership(server, &all, changes))
     })
 }
 
@@ -146,20 +178,20 @@ fn commits(server: &Voter, all: &[&Voter]) -> Option<Missing> {
 }
 
 /// The new voters take over only once the old voters cannot decide without them.
-fn end_of_joint_membership(
-    server: &Voter,
-    all: &[&Voter],
-    first_voters: ProcessSet,
-) -> Option<Missing> {
-    if server.latest_step < Step::New {
-        return None;
-    }
-    let with_joint = those(all, |it| it.latest_step >= Step::Joint);
+fn end_of_joint_membership(server: &Voter, all: &[&Voter], changes: Changes) -> Option<Missing> {
+    let (joint, old_voters) = match (server.latest_step, changes.second) {
+        (Step::Second(Phase::New), Some(second)) => (Step::Second(Phase::Joint), second.voters),
+        (Step::First(Phase::New) | Step::Second(_), _) => {
+            (Step::First(Phase::Joint), changes.first_voters)
+        }
+        (Step::First(_), _) => return None,
+    };
+    let with_joint = those(all, |it| it.latest_step >= joint);
     without_majority(
         server,
         Decision::EndOfJointMembership,
         with_joint,
-        first_voters,
+        old_voters,
     )
 }
 

@@ -14,7 +14,7 @@ use super::history::Record;
 use super::logs::Log;
 use super::machine::{Machine, Replicated};
 use super::participant::Participant;
-use super::quorums::{Seat, missing_quorum};
+use super::quorums::{Changes, Seat, missing_quorum};
 use super::scenario::Scenario;
 use super::state::State;
 use super::view::View;
@@ -31,7 +31,7 @@ pub fn add_invariants<L: Log, H: Record<L>>(
     scenario: &Scenario,
     prefix: Index,
 ) -> ModelCheck<Model<L, H>> {
-    let voters = scenario.first_voters();
+    let changes = Changes::of(scenario);
     let mut check = check
         .invariant("linearizable", |it| it.history(H::is_linearizable))
         .describe_violation(AT_MOST_ONCE, says("A server has applied one request's command twice."))
@@ -51,13 +51,13 @@ pub fn add_invariants<L: Log, H: Record<L>>(
         })
         .invariant(QUORUMS_DECIDE, |it| {
             it.jointly(
-                move |state| Seat::of(state, voters),
-                move |all, _| missing_quorum(all, voters).is_none(),
+                move |state| Seat::of(state, changes),
+                move |all, _| missing_quorum(all, changes).is_none(),
             )
         })
         .describe_violation(QUORUMS_DECIDE, move |all| {
-            let seats = all.iter().map(|(_, it)| Seat::of(it, voters)).collect_vec();
-            let missing = missing_quorum(&seats.iter().collect_vec(), voters);
+            let seats = all.iter().map(|(_, it)| Seat::of(it, changes)).collect_vec();
+            let missing = missing_quorum(&seats.iter().collect_vec(), changes);
             missing.iter().map(|it| it.in_words::<L>()).collect()
         });
     // A crash may otherwise lose a term or a snapshot that is not synced yet.

@@ -3,7 +3,7 @@
 use clap::ValueEnum;
 use itertools::Itertools;
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate::replicated_log::{ENTRY_BYTES, Limits, Term};
+use quorate::replicated_log::{ENTRY_BYTES, Limits, Membership, Stage, Term};
 use quorate_actors::faults::LostWrites;
 use quorate_actors::settings::{LogSettings, MESSAGE_BYTES_MAX};
 use serde::Serialize;
@@ -38,6 +38,8 @@ pub enum Name {
     Transfer,
     /// A server is replaced while the leader changes (Raft only)
     Membership,
+    /// A client writes to one leader; other flags add features
+    Writes,
 }
 
 /// The size of a service's model. Servers count from 1.
@@ -68,6 +70,10 @@ pub struct Scenario {
     /// The voters after a membership change, which the first leader may begin. Numbers above
     /// `servers` are new servers. If this is empty, the members are fixed.
     pub next_voters: Vec<u8>,
+    /// The voters after a second change, which any of the next voters may begin once the first has
+    /// ended. If this is empty, there is no second change.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub then_voters: Vec<u8>,
     /// A follower that is down until stabilisation. This makes far longer runs affordable. If the
     /// number is that of a new server, that server never starts, so it must remain a learner.
     pub absent: Option<u8>,
@@ -138,6 +144,10 @@ pub enum ScenarioError {
     AbsentFirstVoter(u8),
     #[error("server {0} is absent, but it is neither a first nor a next voter")]
     AbsentStranger(u8),
+    #[error("`then-voters` needs a first change, which `next-voters` gives, and no absent server")]
+    NoFirstChange,
+    #[error("the second change must differ from the first, and cannot add a removed server again")]
+    SecondChange,
 }
 
 pub fn server_id(number: u8) -> ProcessId {
@@ -165,6 +175,7 @@ impl Scenario {
             tail: 0,
             transfer_to: None,
             next_voters: Vec::new(),
+            then_voters: Vec::new(),
             absent: None,
             single_entries: false,
             batches: false,
@@ -204,6 +215,10 @@ impl Scenario {
                 absent: base.has_spare_voter().then_some(3),
                 ..base
             },
+            Name::Writes => Self {
+                owners: vec![1],
+                ..base
+            },
         };
         if scenario.all_servers() == 1 {
             scenario.owners = vec![1];
@@ -234,6 +249,11 @@ impl Scenario {
                 self.next_voters.as_slice(),
                 2 * self.servers.max(2),
             ),
+            (
+                "then-voters",
+                self.then_voters.as_slice(),
+                3 * self.servers.max(2),
+            ),
             ("absent", self.absent.as_slice(), all),
         ] {
             if let Some(&server) = named.iter().find(|it| !(1..=last).contains(*it)) {
@@ -243,6 +263,9 @@ impl Scenario {
                     last,
                 });
             }
+        }
+        if !self.then_voters.is_empty() && (!self.changes_members() || self.absent.is_some()) {
+            return Err(ScenarioError::NoFirstChange);
         }
         if self.owners.first() != Some(&1) {
             return Err(ScenarioError::FirstOwner);
@@ -267,8 +290,11 @@ impl Scenario {
         {
             return Err(ScenarioError::AbsentStranger(absent));
         }
-        if self.changes_members() && self.last_voters() == self.first_voters() {
+        if self.changes_members() && self.second_voters() == self.first_voters() {
             return Err(ScenarioError::SameVoters);
+        }
+        if !self.then_voters.is_empty() && self.second_change().is_none() {
+            return Err(ScenarioError::SecondChange);
         }
         if let Some(absent) = self.absent
             && !self.has_absent_learner()
@@ -298,11 +324,8 @@ impl Scenario {
 
     /// The number of servers, including those that a membership change adds.
     pub(super) fn all_servers(&self) -> usize {
-        self.next_voters
-            .iter()
-            .copied()
-            .fold(self.servers, u8::max)
-            .into()
+        let later = self.next_voters.iter().chain(&self.then_voters);
+        later.copied().fold(self.servers, u8::max).into()
     }
 
     /// Whether the operator requests a membership change.
@@ -316,7 +339,21 @@ impl Scenario {
             .is_some_and(|it| it > self.servers && self.next_voters.contains(&it))
     }
 
-    pub(super) fn last_voters(&self) -> ProcessSet {
+    /// The proposal that begins the first membership change.
+    pub(super) fn first_change(&self) -> Membership {
+        let change = Membership::new(self.first_voters()).change_to(self.second_voters());
+        change.expect("this is the first change")
+    }
+
+    /// The proposal that begins the second membership change, if there is a valid one.
+    pub(super) fn second_change(&self) -> Option<Membership> {
+        let voters = self.then_voters.iter().copied().map(server_id).collect();
+        let change = self.first_change().finished().change_to(voters).ok()?;
+        (change.stage != Stage::Stable).then_some(change)
+    }
+
+    /// The voters after the first change.
+    fn second_voters(&self) -> ProcessSet {
         if self.changes_members() {
             self.next_voters.iter().copied().map(server_id).collect()
         } else {
@@ -328,9 +365,13 @@ impl Scenario {
         (1..=self.servers).map(server_id).collect()
     }
 
-    /// How many servers both the first and the last voters can do without.
+    /// How many servers each set of voters can do without.
     pub(super) fn minority(&self) -> usize {
-        (self.last_voters().len().min(self.servers.into()) - 1) / 2
+        let mut fewest = self.second_voters().len().min(self.servers.into());
+        if let Some(change) = self.second_change() {
+            fewest = fewest.min(change.next.len());
+        }
+        (fewest - 1) / 2
     }
 
     pub(super) fn client_id(&self, number: u8) -> Id {

@@ -247,6 +247,11 @@ fn transfer<L: Log>(mut check: Check<L>, scenario: &Scenario) -> Check<L> {
 fn membership<L: Log>(check: Check<L>, scenario: &Scenario) -> Check<L> {
     if !scenario.changes_members() {
         check
+    } else if let Some(second) = scenario.second_change() {
+        let has_ended = move |server: &View<'_, L::Machine>| {
+            server.applied.machine.membership == Some(second.finished())
+        };
+        some_server(check, "the voters change twice", Box::new(has_ended))
     } else if scenario.has_absent_learner() {
         let name = "a server that is down becomes a learner";
         some_server(check, name, Box::new(has_committed_a_learner))

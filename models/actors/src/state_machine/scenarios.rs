@@ -12,7 +12,8 @@ pub(super) fn assert_properties<M: Machine>(check: MachineCheck<M>) {
     let has_queries = !check.queries.is_empty();
     let workload = Workload::<Repeatable<M>>::new(check.commands, check.queries);
     for &name in Name::value_variants() {
-        if name == Name::Reads && !has_queries {
+        // Each other scenario has writes too.
+        if name == Name::Writes || name == Name::Reads && !has_queries {
             continue;
         }
         let scenario = small(name);
@@ -39,7 +40,7 @@ fn small(name: Name) -> Scenario {
     match name {
         Name::Reads => script = "wwr",
         Name::Retries => scenario.owners = vec![1, 2],
-        Name::Eviction => return scenario,
+        Name::Eviction | Name::Writes => return scenario,
         // Only a third server can lag behind a snapshot.
         Name::Snapshots => scenario.absent = None,
         Name::Transfer => scenario.transfer_to = Some(2),

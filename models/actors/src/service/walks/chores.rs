@@ -32,7 +32,7 @@ pub fn request<M: Machine>(
     server.leader?;
     if timer == Timer::Reconfigure {
         let is_first = server.membership_at(server.last).is_none();
-        return is_first.then(|| operator::membership_change(scenario));
+        return is_first.then(|| operator::propose(scenario.first_change()));
     }
     // The target rotates. In its own turn, the leader lets the protocol choose.
     let target = ProcessId(((server.term + server.last) % scenario.all_servers() as u64) as u16);
