@@ -41,7 +41,7 @@ macro_rules! instances_and_mutants {
         }
 
         fn mutants() -> Vec<quorate_checker::entry::MutantSummary> {
-            $crate::entry::summaries(Self::NAME, MUTANTS)
+            $crate::entry::summaries(Self::NAME, &MUTANTS)
         }
 
         fn mutant(

@@ -42,16 +42,10 @@ const PROVED: &[&str] = &[
 /// `PROVED` that the mutant also violates.
 const ALSO: &[(&str, &str, &str, &str)] = &[
     (
-        "counts-earlier-promises",
+        "counts-old-promises",
         "two",
         "--crashes 0 --forgets-spent false",
         paxos::properties::CHOSEN_ONCE,
-    ),
-    (
-        "learns-from-one",
-        "two-learners",
-        "",
-        paxos::properties::AGREEMENT,
     ),
     (
         "counts-earlier-votes",

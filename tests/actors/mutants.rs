@@ -7,9 +7,7 @@ use quorate_actors::selection::Model;
 
 /// The protocols that have a rule without a mutant.
 const EXCEPTIONS: &[&str] = &[
-    "2pc",
     // -
-    "paxos",
     // -
     "raft",
     // -

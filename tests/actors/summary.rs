@@ -10,7 +10,7 @@ use serde_json::Value;
 
 /// Lines, each with mutants that it detects besides those that have its size as their default.
 const ALSO_DETECTED: &str = "
-2pc --participants=2: aborts-in-doubt reuses-ids
+2pc --participants=2 --lost-writes=lazy: aborts-in-doubt reuses-ids
 multi-paxos --deployed --servers=2 --ballots=2 --commands=1 --lost-writes=lazy: adopts-no-ops
 raft --commands=1: votes-twice overwrites-its-log compares-no-terms votes-for-stale-logs commits-alone ignores-commit-index needs-all-servers no-timer-reset refusal-resets-timer slow-heartbeat leaks-window
 raft --rounds --terms=4 --commands=1 --entries=2 --single-entries: votes-twice overwrites-its-log compares-no-terms votes-for-stale-logs commits-alone

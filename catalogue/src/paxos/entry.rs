@@ -21,7 +21,7 @@ use super::liveness::LIVELOCK;
 use super::mutants::{MUTANTS, unmutated};
 use super::parameters::{INSTANCES, Parameters};
 use super::properties::{AGREEMENT, CHOSEN_ONCE, PROMISES_GROW, VALIDITY};
-use super::{bounded_liveness, liveness, model, promises, properties, settling, unbounded_model};
+use super::{bounded_liveness, liveness, model, properties, settling, unbounded_model};
 use crate::actor_mutants::{Exception, actor_mutants, moved};
 use crate::actors;
 use crate::cost;
@@ -36,7 +36,7 @@ const IN_ACTOR_MODEL: &[Exception] = &[
     moved("never-resends", "actor-progress-ordered", ALL_LEARN),
     moved("never-campaigns-again", "actor-progress-ordered", ALL_LEARN),
     moved("never-inquires", "actor-progress-ordered", ALL_LEARN),
-    moved("counts-earlier-promises", "two", CHOSEN_ONCE)
+    moved("counts-old-promises", "two", CHOSEN_ONCE)
         .with_flags("--crashes 0 --forgets-spent false"),
     moved("accepting-is-no-promise", "default", PROMISES_GROW),
 ];
@@ -103,7 +103,6 @@ impl Family for PaxosEntry {
     fn presentation() -> Presentation {
         static TITLES: Titles = Titles::of(&[
             properties::TITLES,
-            promises::TITLES,
             liveness::TITLES,
             bounded_liveness::TITLES,
             settling::TITLES,
@@ -175,7 +174,7 @@ impl Described for PaxosEntry {
 
 /// Builds the model from valid parameters, with the bug `mutant` if one is given.
 fn build(parameters: Parameters, mutant: Option<&str>) -> Box<dyn AnyModel> {
-    let mutant = mutant.map(|name| find(name, MUTANTS));
+    let mutant = mutant.map(|name| find(name, &MUTANTS));
     let protocol = move |parameters: &Parameters| match mutant {
         Some(mutant) => mutant.protocol(parameters),
         None => unmutated(parameters),

@@ -1,6 +1,7 @@
 //! Defines the Paxos model: its clients, properties, instances and mutants.
 
 use quorate::paxos::{Paxos, Rules};
+use quorate_actors::paxos::{QuorumSizes, message_assertions};
 use quorate_checker::Claimed;
 use quorate_system::System;
 use quorate_system::renumbering::{quotient, same_steps};
@@ -18,12 +19,12 @@ pub mod liveness;
 pub mod mutants;
 pub(crate) mod other_ballots;
 pub mod parameters;
-mod promises;
 pub mod properties;
 mod settling;
 
 use application::{Clients, Value};
 use liveness::Unbounded;
+use mutants::MutatedPaxos;
 use parameters::Parameters;
 use properties::AnyPaxos;
 
@@ -43,7 +44,7 @@ pub fn protocol<R: Rules>(parameters: &Parameters, rules: R) -> Paxos<Value, R> 
 }
 
 /// Builds the model of `protocol`, together with the properties to check.
-pub fn model<P: AnyPaxos>(parameters: &Parameters, protocol: P) -> Claimed<Model<P>> {
+pub fn model(parameters: &Parameters, protocol: MutatedPaxos) -> Claimed<Model<MutatedPaxos>> {
     let mut properties = properties::properties(parameters);
     let of_fair_runs = bounded_liveness::properties(parameters);
     let fairness = match of_fair_runs.is_empty() {
@@ -54,7 +55,9 @@ pub fn model<P: AnyPaxos>(parameters: &Parameters, protocol: P) -> Claimed<Model
     let environment = parameters.environment.clone();
     let model = System::new(protocol, clients(parameters), environment);
     let mut checked = property::claimed(model, properties, fairness);
-    promises::add(&mut checked);
+    let size = |phase| u8::try_from(parameters.quorum_size(phase)).expect("few acceptors");
+    let quorums = QuorumSizes::new(size(parameters.phase_1), size(parameters.phase_2));
+    crate::assertions::add(&mut checked, &message_assertions(quorums));
     checked
 }
 

@@ -107,12 +107,20 @@ impl Parameters {
     ///
     /// If the quorums are not guaranteed to intersect.
     pub(crate) fn quorums(&self) -> Result<Quorums, ConfigurationError> {
-        let acceptors = usize::from(self.acceptors);
-        let count = |wanted: u16| match wanted {
-            0 => acceptors / 2 + 1,
+        let (one, two) = (self.phase_1, self.phase_2);
+        Quorums::counts(
+            self.acceptors.into(),
+            self.quorum_size(one),
+            self.quorum_size(two),
+        )
+    }
+
+    /// The size that this value of `--phase-1` or `--phase-2` stands for.
+    pub(super) fn quorum_size(&self, flag: u16) -> usize {
+        match flag {
+            0 => usize::from(self.acceptors) / 2 + 1,
             count => count.into(),
-        };
-        Quorums::counts(acceptors, count(self.phase_1), count(self.phase_2))
+        }
     }
 
     /// Validates the parameters.

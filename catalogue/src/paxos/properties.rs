@@ -67,6 +67,17 @@ properties! {
     TWO_VALUES = "two ballots propose different values";
     MID_BALLOT = "a proposer comes up again in mid-ballot",
         title "A proposer restarts during a ballot";
+    // The assertions of the actor model.
+    PREPARES = "a Prepare has a ballot of its sender's own, which is never used again",
+        title "A proposer prepares only its own ballots, each once";
+    PROPOSES = "an Accept has the highest vote that a quorum has reported",
+        title "A proposer proposes the highest vote that a quorum has reported";
+    RESPONDS = "an acceptor's response states its promise and its vote",
+        title "An acceptor's response states its actual promise and vote";
+    FORCES = "a ballot, promise or vote is forced before it is sent",
+        title "A new ballot, promise or vote is forced to disk before it is sent";
+    DECIDES = "a decision rests on a quorum of equal votes",
+        title "A value is learned only from a quorum of equal votes, or a decision";
 }
 
 /// The properties that apply under these parameters.

@@ -18,7 +18,7 @@ use super::abstraction::Mapping;
 use super::liveness::{BLOCKS, DOUBT_ENDS, NON_BLOCKING};
 use super::mutants::{MUTANTS, unmutated};
 use super::parameters::{INSTANCES, Parameters};
-use super::{liveness, model, promises, properties};
+use super::{liveness, model, properties};
 use crate::actor_mutants::{Exception, actor_mutants};
 use crate::atomic_commit::cost::{PARTICIPANTS, costs};
 use crate::atomic_commit::{AGREEMENT, STABILITY, VALIDITY};
@@ -78,12 +78,7 @@ impl Family for TwoPhaseCommitEntry {
 
     fn presentation() -> Presentation {
         static TITLES: Titles = Titles::with_reasons(
-            &[
-                atomic_commit::TITLES,
-                properties::TITLES,
-                promises::TITLES,
-                liveness::TITLES,
-            ],
+            &[atomic_commit::TITLES, properties::TITLES, liveness::TITLES],
             &[("nobody blocks if the coordinator stays down", BLOCKS)],
         );
         let flags = [
@@ -130,7 +125,7 @@ impl Described for TwoPhaseCommitEntry {
 
 /// Builds the model from valid parameters, with the bug `mutant` if one is given.
 fn build(parameters: Parameters, mutant: Option<&str>) -> Box<dyn AnyModel> {
-    let mutant = mutant.map(|name| find(name, MUTANTS));
+    let mutant = mutant.map(|name| find(name, &MUTANTS));
     let protocol = move |parameters: &Parameters| match mutant {
         Some(mutant) => mutant.protocol(parameters),
         None => unmutated(parameters),

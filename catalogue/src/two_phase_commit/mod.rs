@@ -1,6 +1,7 @@
 //! Defines the two-phase commit model: its clients, properties, instances and mutants.
 
 use quorate::two_phase_commit::{Rules, TwoPhaseCommit};
+use quorate_actors::two_phase_commit::message_assertions;
 use quorate_checker::Claimed;
 use quorate_system::System;
 
@@ -10,11 +11,10 @@ pub mod liveness;
 pub mod mutants;
 mod new_work;
 pub mod parameters;
-mod promises;
 pub mod properties;
 
+use mutants::MutatedTwoPhaseCommit;
 use parameters::Parameters;
-use properties::AnyTwoPhaseCommit;
 
 use crate::atomic_commit::application::Clients;
 use crate::property;
@@ -40,12 +40,15 @@ pub fn protocol<R: Rules>(parameters: &Parameters, rules: R) -> TwoPhaseCommit<R
 }
 
 /// Builds the model of `protocol`, together with the properties to check.
-pub fn model<P: AnyTwoPhaseCommit>(parameters: &Parameters, protocol: P) -> Claimed<Model<P>> {
+pub fn model(
+    parameters: &Parameters,
+    protocol: MutatedTwoPhaseCommit,
+) -> Claimed<Model<MutatedTwoPhaseCommit>> {
     let mut properties = properties::properties(parameters);
     properties.extend(liveness::properties(parameters));
     let environment = parameters.environment.clone();
     let model = System::new(protocol, clients(parameters), environment);
     let mut checked = property::claimed(model, properties, liveness::fairness(parameters));
-    promises::add(&mut checked);
+    crate::assertions::add(&mut checked, &message_assertions());
     checked
 }

@@ -47,6 +47,19 @@ properties! {
         title "The coordinator presumes an abort";
     LEARNS_FROM_PEER = "a decision learnt from a peer",
         title "A participant learns the decision from a peer";
+    // The assertions of the actor model.
+    PREPARES = "a Prepare retires only finished transactions",
+        title "A Prepare goes to a participant, and retires only finished transactions";
+    COMMITS_UNANIMOUSLY = "a coordinator commits only when all have voted yes",
+        title "The coordinator commits only after every participant has voted yes";
+    FORGETS = "a coordinator forgets a commit only when all have acknowledged it",
+        title "The coordinator forgets a commit only after every acknowledgement";
+    STATES = "a vote, decision, acknowledgement or inquiry states its sender's status",
+        title "Each vote, decision, acknowledgement and inquiry is true of its sender";
+    OBEYS = "a prepared participant finishes only as it is told",
+        title "A prepared participant finishes only on receiving that decision";
+    FORCES = "a new promise or commit is forced before it is sent",
+        title "A new promise or commit is forced to disk before it is sent";
 }
 
 /// The properties that apply under these parameters.

@@ -282,7 +282,7 @@ fn list_names_models_and_of_a_model_its_instances_and_mutants() {
         (&["list"][..], ["two-phase-commit", "raft", "sketches"]),
         (
             &["list", "two-phase-commit"],
-            ["no-crash", "large", "in-doubt-aborts"],
+            ["no-crash", "large", "aborts-in-doubt"],
         ),
     ] {
         let output = exits_with(0, arguments);
@@ -307,8 +307,8 @@ fn unknown_names_are_refused_with_the_known_ones_or_where_to_find_them() {
         &["check", "--instance", "tiny"],
         &["'tiny'", "`list MODEL`"],
     );
-    let mutant = ["mutants", "--mutant", "in-doubt-abort"];
-    assert_refused(&mutant, &["'in-doubt-abort'", "'in-doubt-aborts'"]);
+    let mutant = ["mutants", "--mutant", "aborts-in-dout"];
+    assert_refused(&mutant, &["'aborts-in-dout'", "'aborts-in-doubt'"]);
     assert_refused(
         &["mutants", "two-phase"],
         &["'two-phase'", "two-phase-commit"],

@@ -145,7 +145,7 @@ fn no_unknown_flag_leads_to_the_tip_deep() {
 
 #[test]
 fn the_values_of_paxos_are_letters_in_reports_diagrams_and_panels() {
-    let (_, run) = interleaved("mutants paxos --mutant counts-earlier-promises");
+    let (_, run) = interleaved("mutants paxos --mutant counts-old-promises");
     let (_, diagram) = interleaved("draw paxos --run 0/0/1");
     let (_, sketch) = interleaved("check sketches --instance paxos-accepted");
     let panels = Explorer::start("paxos")

@@ -187,7 +187,7 @@ fn a_boolean_flag_needs_no_value_and_a_run_without_liveness_says_so_last() {
 
 #[test]
 fn the_printed_seed_repeats_the_walk_that_found_a_violation() {
-    let command = "simulate 2pc --mutant in-doubt-aborts --steps 12";
+    let command = "simulate 2pc --mutant aborts-in-doubt --steps 12";
     let found = report(&format!("{command} --seed 1000 --seeds 100000"));
     let seed = found["last_seed"].as_u64().unwrap();
     assert!(found["found"] == true && seed > 1000, "{found}");

@@ -9,9 +9,7 @@ use quorate_models::catalogue::MODELS;
 use quorate_models::entry::find;
 use quorate_models::museum::EXHIBITS;
 use quorate_models::mutant::{Bug, Mutant};
-use quorate_models::{
-    membership, paxos, raft, replication, roster, three_phase_commit, two_phase_commit,
-};
+use quorate_models::{membership, paxos, raft, replication, roster, three_phase_commit};
 use quorate_system::explore;
 
 use crate::named;
@@ -147,21 +145,9 @@ fn assert_every_rule_is_overridden<R: Copy, P: Protocol>(source: &str, mutants: 
 }
 
 #[test]
-fn every_rule_of_two_phase_commit_has_a_mutant() {
-    let source = include_str!("../../../src/two_phase_commit/rules.rs");
-    assert_every_rule_is_overridden(source, two_phase_commit::mutants::MUTANTS);
-}
-
-#[test]
 fn every_rule_of_three_phase_commit_has_a_mutant() {
     let source = include_str!("../../../src/three_phase_commit/rules.rs");
     assert_every_rule_is_overridden(source, three_phase_commit::mutants::MUTANTS);
-}
-
-#[test]
-fn every_rule_of_paxos_has_a_mutant() {
-    let source = include_str!("../../../src/paxos/rules.rs");
-    assert_every_rule_is_overridden(source, paxos::mutants::MUTANTS);
 }
 
 #[test]

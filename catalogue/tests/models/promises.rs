@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use quorate::protocol::{Effect, Protocol};
-use quorate::{paxos as synod, raft as consensus, two_phase_commit as commit};
+use quorate::raft as consensus;
 use quorate_checker::Settings;
 use quorate_models::catalogue::model;
-use quorate_models::{paxos, raft, two_phase_commit};
+use quorate_models::raft;
 use quorate_system::explore;
 
 use crate::named;
@@ -98,41 +98,6 @@ fn each_promise_of_raft_is_broken_by_some_bug() {
         Effect::Send { message: Message::Appended { matched, .. }, .. } => *matched += 1);
     assert_broken_if!(raft, "stranger", take(open, "a client is answered"),
         Effect::Emit(Output::Opened { session, .. }) => *session += 1);
-    assert!(open.is_empty(), "{open:?}");
-}
-
-#[test]
-fn each_promise_of_paxos_is_broken_by_some_bug() {
-    use synod::Message;
-    let open = &mut promises(include_str!("../../src/paxos/promises.rs"));
-    for (promise, mutant) in [
-        ("an Accept", "adopts-lowest"),
-        ("an acceptor's", "promise-omits-accepted"),
-        ("a ballot, promise", "promise-not-forced"),
-        ("a decision", "counts-across-ballots"),
-    ] {
-        assert_broken_by("paxos", mutant, take(open, promise));
-    }
-    assert_broken_if!(paxos, "two-ballots", take(open, "a Prepare"),
-        Effect::Send { message: Message::Prepare { ballot }, .. } => ballot.round += 1);
-    assert!(open.is_empty(), "{open:?}");
-}
-
-#[test]
-fn each_promise_of_two_phase_commit_is_broken_by_some_bug() {
-    use commit::Message;
-    let open = &mut promises(include_str!("../../src/two_phase_commit/promises.rs"));
-    for (promise, mutant) in [
-        ("a coordinator commits", "majority-commits"),
-        ("a coordinator forgets", "forgets-before-all-acknowledge"),
-        ("a vote, decision", "abort-while-voting"),
-        ("a prepared participant", "in-doubt-aborts"),
-        ("a new promise", "promise-not-forced"),
-    ] {
-        assert_broken_by("2pc", mutant, take(open, promise));
-    }
-    assert_broken_if!(two_phase_commit, "no-crash", take(open, "a Prepare"),
-        Effect::Send { message: Message::Prepare { retired_below, .. }, .. } => retired_below.number += 1);
     assert!(open.is_empty(), "{open:?}");
 }
 

@@ -488,7 +488,8 @@ fn each_bug_that_leans_on_late_messages_or_on_ids_is_found() {
     }
     let parameters = paxos_models::parameters::Parameters::default().with_acceptors(2);
     let by = |rules: &'static dyn paxos::Rules| paxos_models::protocol(&parameters, rules);
-    let right = found(|| paxos_models::model(&parameters, by(&paxos::Published)));
+    let unmutated = || paxos_models::mutants::unmutated(&parameters);
+    let right = found(|| paxos_models::model(&parameters, unmutated()));
     assert!(right.is_empty(), "without a bug: {right:?}");
     for (bug, put) in paxos_bugs() {
         let wrong = || put.put_into(|wrong| by(wrong.unwrap_or(&paxos::Published)));

@@ -342,7 +342,7 @@ fn a_window_beyond_the_limits_violates_an_invariant() {
 
 #[test]
 fn some_bugs_leave_nobody_in_doubt_but_keep_a_new_transaction_from_committing() {
-    for mutant in ["epoch-reused", "no-with-work"] {
+    for mutant in ["reuses-ids", "no-with-work"] {
         let found = [
             "a new transaction of the running participants commits",
             COMMIT,

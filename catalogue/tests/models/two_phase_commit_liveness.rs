@@ -163,7 +163,7 @@ fn a_timer_that_fires_too_soon_aborts_what_could_commit() {
 #[test]
 fn without_real_loss_the_mutants_of_timers_are_not_found() {
     for (name, claim) in [
-        ("commit-sent-once", COMMIT_FORGOTTEN),
+        ("never-resends", COMMIT_FORGOTTEN),
         ("no-inquiry", IN_DOUBT_DECIDES),
     ] {
         let mutant = MUTANTS.iter().find(|mutant| mutant.name == name);

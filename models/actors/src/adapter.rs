@@ -177,11 +177,7 @@ impl<P: Protocol + Clone> Node<P> {
         let mut commands = self.commands(before, &mut disk, out);
         driver.step(protocol, *me, input, &mut commands);
         driver.all_durable(protocol, *me, &mut commands);
-        assert_eq!(
-            *commands.disk,
-            protocol.durable(&driver.state),
-            "a record is missing"
-        );
+        self.check_disk(commands.disk, &driver.state);
         commands.finish(driver.state)
     }
 
@@ -216,6 +212,13 @@ impl<P: Protocol + Clone> Node<P> {
         }
         assert_eq!(recovered, *disk, "a checkpoint does not rebuild the disk");
         recovered
+    }
+
+    /// Once all writes are durable, the disk has what the process takes to be durable.
+    fn check_disk(&self, disk: &P::Durable, state: &P::State) {
+        if !self.bug.disk_may_diverge {
+            assert_eq!(*disk, self.protocol.durable(state), "a record is missing");
+        }
     }
 
     fn check_record(&self, record: &RecordOf<P>) {

@@ -46,7 +46,7 @@ mod flags;
 mod hints;
 mod quorums;
 
-pub use assertions::assertions;
+pub use assertions::{assertions, message_assertions};
 use explanations::with_explanations;
 pub use flags::Size;
 use hints::with_hints;
@@ -57,8 +57,6 @@ pub type Paxos = quorate::paxos::Paxos<char, &'static dyn Rules>;
 
 type Unphased = ModelCheck<ActorModel<Node<Paxos>, (), Chosen>>;
 type Phased = Check<Paxos, Chosen>;
-
-const LEARNERS: usize = 1;
 
 const DECIDES: &str = "a proposed value leads to a decision";
 const SURVIVES: &str = "one running proposer is enough";
@@ -74,14 +72,18 @@ pub fn model(size: Size, code: Code<Paxos, dyn Rules>) -> ActorModel<Node<Paxos>
             (majorities, code.rules)
         }
     };
-    let protocol = Paxos::with_rules(size.proposers.into(), LEARNERS, quorums, rules)
+    let protocol = Paxos::with_rules(size.proposers.into(), size.learners.into(), quorums, rules)
         .expect("there is a proposer");
-    let requests = protocol.proposers().zip(('A'..).map(Request::Propose));
+    let mut requests = Vec::from_iter(protocol.proposers().zip(('A'..).map(Request::Propose)));
+    if size.more_requests {
+        requests.extend(protocol.proposers().zip(('a'..).map(Request::Propose)));
+        requests.extend(protocol.learners().map(|id| (id, Request::Read)));
+    }
     // The network duplicates client requests. `admits` could filter out the duplicates, but there
     // is no need, because a proposer already ignores or refuses them.
     let admits = |_: &_, _: &_| true;
     let nodes = code.planted(Node::all(&protocol, admits, size.settings.timeouts()));
-    let network = Network::new_unordered_duplicating(envelopes(&nodes, requests));
+    let network = Network::new_unordered_duplicating(envelopes(&nodes, requests.into_iter()));
     ActorModel::new((), Chosen::default())
         .actors(nodes)
         .init_network(network)
@@ -260,9 +262,9 @@ fn agreement(chosen: &Chosen) -> bool {
 
 /// Every chosen value was proposed: a proposer has received the value from the client.
 fn validity(proposals: &[&Option<char>], chosen: &Chosen) -> bool {
-    // The client sends 'A' to process 0, 'B' to process 1, and so on for each proposer.
+    // The client sends 'A' or 'a' to process 0, 'B' or 'b' to process 1, and so on.
     let proposed: BTreeSet<char> = (proposals.iter().zip('A'..))
-        .filter_map(|(own, sent)| own.filter(|it| *it == sent))
+        .filter_map(|(own, sent)| own.filter(|it| it.eq_ignore_ascii_case(&sent)))
         .collect();
     chosen.is_subset(&proposed)
 }
@@ -298,28 +300,34 @@ fn is_decided_if_proposed(running: &Running<'_, Node<Paxos>>) -> bool {
     !is_proposed(running) || is_decided(running)
 }
 
-/// The learner has learned a value, and every proposer that has a proposal knows the same value.
+/// Every learner, and every proposer that has a proposal, knows the same value.
 fn is_decided(running: &Running<'_, Node<Paxos>>) -> bool {
-    // The learner has the last id.
+    // The learners have the last ids.
     let Some((_, State::Learner(Learner::Learned(value)))) = running.last() else {
         return false;
     };
-    let mut proposers = running.iter().filter_map(|(_, state)| proposer(state));
-    proposers.all(|it| it.campaign.is_none() || it.progress == Progress::Decided { value: *value })
+    running.iter().all(|(_, state)| match state {
+        State::Proposer(it) => {
+            it.campaign.is_none() || it.progress == Progress::Decided { value: *value }
+        }
+        State::Learner(it) => *it == Learner::Learned(*value),
+        State::Acceptor(_) => true,
+    })
 }
 
-/// If a quorum has voted in one ballot, the learner knows a value. That needs no proposer, because
-/// the learner can ask the acceptors for their votes (§2.3).
+/// If a quorum has voted in one ballot, each learner knows a value. That needs no proposer,
+/// because a learner can ask the acceptors for their votes (§2.3).
 fn is_learned_if_chosen(size: Size, running: &Running<'_, Node<Paxos>>) -> bool {
     let mut ballots = Vec::new();
+    let mut all_have_learned = true;
     for (_, state) in running {
         match state {
-            State::Learner(Learner::Learned(_)) => return true,
+            State::Learner(Learner::Counting(_)) => all_have_learned = false,
             State::Acceptor(it) => ballots.extend(it.accepted.map(|(ballot, _)| ballot)),
             State::Learner(_) | State::Proposer(_) => {}
         }
     }
     let quorum = usize::from(quorums(size).phase_2);
     let votes = |ballot| ballots.iter().filter(|it| *it == ballot).count();
-    ballots.iter().all(|ballot| votes(ballot) < quorum)
+    all_have_learned || ballots.iter().all(|ballot| votes(ballot) < quorum)
 }

@@ -160,6 +160,17 @@ fn quorums(size: &paxos::Size) -> String {
     }
 }
 
+fn learners_and_requests(size: &paxos::Size) -> String {
+    let mut words = String::new();
+    if size.learners > 1 {
+        words += &format!(", {} learners", size.learners);
+    }
+    if size.more_requests {
+        words += ", reads and second proposals";
+    }
+    words
+}
+
 fn rounds(is_any: bool, number: u8, noun: &str) -> String {
     if is_any {
         format!("any number of {noun}s")
@@ -319,11 +330,12 @@ impl Model {
                 words + disks(size.lost_writes)
             }
             Self::Paxos(Flags { size, .. }) => format!(
-                "{} with {} each, {}{}{}",
+                "{} with {} each, {}{}{}{}",
                 counted(size.proposers, "proposer"),
                 counted(size.ballots, "ballot"),
                 counted(size.acceptors, "acceptor"),
                 quorums(size),
+                learners_and_requests(size),
                 disks(size.lost_writes),
             ),
             Self::Raft(Flags { size, .. }) => format!(

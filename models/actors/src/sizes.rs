@@ -3,10 +3,9 @@
 //! run.
 
 /// The default size takes much longer to show that the coordinator has lost its epoch.
-pub const TWO_PARTICIPANTS: &str = "--participants=2";
+pub const TWO_PARTICIPANTS: &str = "--participants=2 --lost-writes=lazy";
 /// The models and sizes whose searches in the default run lose lazy writes without a flag for that.
-pub const WITH_LOST_WRITES: [(&str, &str); 3] =
-    [("2pc", ""), ("paxos", ""), ("2pc", TWO_PARTICIPANTS)];
+pub const WITH_LOST_WRITES: [(&str, &str); 2] = [("2pc", ""), ("paxos", "")];
 pub const TWO_TRANSACTIONS: &str = "--participants=2 --transactions=2";
 pub const THREE_TRANSACTIONS: &str = "--participants=1 --transactions=3 --restarts=0";
 pub const COOPERATIVE: &str = "--participants=2 --transactions=2 --cooperative";
@@ -16,6 +15,9 @@ pub const THREE_PROPOSERS: &str = "--proposers=3";
 /// Majorities would hide a process that uses the quorums of the other phase.
 pub const SMALL_PHASE_1: &str = "--acceptors=2 --quorums=1,2 --lost-writes=lazy";
 pub const SMALL_PHASE_2: &str = "--acceptors=2 --quorums=2,1 --lost-writes=lazy";
+/// Two quorums of phase 2 can be disjoint.
+pub const FLEXIBLE_QUORUMS: &str = "--acceptors=4 --quorums=3,2";
+pub const TWO_LEARNERS: &str = "--acceptors=2 --learners=2 --more-requests --early-timers";
 
 /// Each size with each of its numbers of servers, and with lost writes. A result has the flags and
 /// the approximate processor seconds.

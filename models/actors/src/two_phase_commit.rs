@@ -48,7 +48,7 @@ mod explanations;
 mod flags;
 mod hints;
 
-pub use assertions::assertions;
+pub use assertions::{assertions, message_assertions};
 use explanations::with_explanations;
 pub use flags::Size;
 use hints::with_hints;
@@ -274,8 +274,7 @@ fn admits<const COUNT: u64>(state: &State, request: &Request) -> bool {
 }
 
 // Safety: the atomic commitment (AC) conditions of Bernstein, Hadzilacos and Goodman (1987, §7.3).
-// AC4 (all commit if nothing fails) is omitted, because timers in this model may fire prematurely.
-// The model in `catalogue/src/two_phase_commit/` checks AC4.
+// AC4 (all commit if nothing fails) is a pair of assertions, in `assertions/transactions.rs`.
 
 /// AC1: all processes that reach a decision reach the same one.
 fn agreement(history: &History) -> bool {

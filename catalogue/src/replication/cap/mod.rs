@@ -236,7 +236,7 @@ pub fn attack_all() -> Result<(Vec<Attacks>, Vec<Attacks>), UsageError> {
         let protocol = raft::without_disks(it.protocol(&Default::default()));
         mutants.push((it.name, Box::new(protocol)));
     }
-    for it in MUTANTS_OF_PAXOS {
+    for it in MUTANTS_OF_PAXOS.iter() {
         if let Bug::Rule(_, rules) = it.bug {
             let protocol = write_once::Parameters::default().protocol(rules);
             mutants.push((it.name, Box::new(Mutated::of(protocol))));

@@ -1,12 +1,12 @@
 //! Mutants of write-once registers. Each mutant names a property that it must violate, and the
 //! model instance to check. Mutants of the underlying Paxos are in [`crate::paxos::mutants`].
 
-use quorate::paxos::Rules;
+use quorate::paxos::{Phase, Quorums, Rules};
+use quorate::protocol::ProcessSet;
 use quorate::registers::{Durable, Timer};
 
 use super::Registers;
-use crate::mutant;
-use crate::paxos::mutants::OneIsEnough;
+use crate::mutant::{self, rule};
 
 /// A deliberately broken variant of the write-once register protocol.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
@@ -18,7 +18,11 @@ pub const MUTANTS: &[Mutant] = &[
     mutant::named("each-node-alone")
         .summary("a single acceptor counts as a quorum")
         .violates("linearizable", "default")
-        .bug(Bug::Rule("is_quorum", &OneIsEnough)),
+        .bug(rule!(
+            fn is_quorum(&self, _: &Quorums, _: Phase, acceptors: ProcessSet) -> bool {
+                !acceptors.is_empty()
+            }
+        )),
     mutant::named("node-forgets")
         .summary("a node restarts with an empty disk")
         .violates("linearizable", "crash")

@@ -45,6 +45,9 @@ pub struct Bug<P: Protocol> {
     pub effects: Option<RewriteEffects<P>>,
     pub recovered: Option<RewriteRecovered<P>>,
     pub forgotten: Option<ForgottenTimer<P>>,
+    /// Whether the bug lets a process's state differ from its disk. That is otherwise a panic, which
+    /// would end the search before the bug has done its harm.
+    pub disk_may_diverge: bool,
 }
 
 impl<P: Protocol> Bug<P> {
@@ -57,6 +60,7 @@ impl<P: Protocol> Bug<P> {
             effects: None,
             recovered: None,
             forgotten: None,
+            disk_may_diverge: false,
         }
     }
 

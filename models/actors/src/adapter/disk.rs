@@ -120,7 +120,7 @@ impl<P: Protocol + Clone> Disk<P> {
         };
         Node::apply(stepped, state, out);
         match self.hold_back.is_empty() {
-            true => assert_eq!(disk, protocol.durable(state), "a record is missing"),
+            true => node.check_disk(&disk, state),
             false => self.synced = Some(disk),
         }
     }

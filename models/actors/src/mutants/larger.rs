@@ -5,10 +5,9 @@ use quorate::raft::{Configuration, Index, Position, Purpose, Role, StateMachine,
 use quorate::{multi_paxos, paxos, raft};
 
 use super::{Code, MultiPaxos, Mutant, Raft, SETTLES, with_constant, with_rule};
-use crate::paxos::Paxos;
 use crate::sizes;
 
-pub fn paxos() -> Vec<Mutant<Paxos, dyn paxos::Rules>> {
+pub fn paxos<V: quorate::protocol::Data>() -> Vec<Mutant<super::PaxosOn<V>, dyn paxos::Rules>> {
     use paxos::Ballot;
     vec![
         with_rule!(

@@ -1,7 +1,7 @@
 //! Planted bugs, which show that each property can fail.
 
 use quorate::mutant::{ForgottenTimer, RewriteEffects, RewriteRecovered};
-use quorate::protocol::{Input, ProcessSet, Protocol};
+use quorate::protocol::{Data, Input, ProcessSet, Protocol};
 use quorate::raft::{Batch, Configuration, Entry, Index, Purpose, Role, StateMachine, Term};
 use quorate::two_phase_commit::{self as tpc, Decision, Phase};
 use quorate::{multi_paxos, paxos, raft};
@@ -13,12 +13,14 @@ use crate::paxos::Paxos;
 use crate::service::{Replicated, Tagged, Versioned};
 use crate::two_phase_commit::TwoPhaseCommit;
 
+mod commit;
 pub(crate) mod delays;
 mod deployed;
 mod larger;
 mod links;
 mod rollbacks;
 pub(crate) mod scenarios;
+mod single_decree;
 mod small;
 mod timers;
 pub(crate) mod walks;
@@ -28,6 +30,7 @@ pub mod wrong_rules;
 const DECIDES: &str = "a proposed value leads to a decision";
 const SETTLES: &str = "all running servers commit one leader's log";
 
+type PaxosOn<V> = paxos::Paxos<V, &'static dyn paxos::Rules>;
 type Raft<M> = raft::Raft<M, &'static dyn raft::Rules>;
 type MultiPaxos<M> = multi_paxos::MultiPaxos<M, &'static dyn multi_paxos::Rules>;
 
@@ -142,6 +145,11 @@ impl<P: Protocol, R: ?Sized> Code<P, R> {
         self
     }
 
+    fn with_diverging_disk(mut self) -> Self {
+        self.bug.disk_may_diverge = true;
+        self
+    }
+
     fn checkpointing(checkpoint: Checkpoint<P>) -> Self
     where
         Self: Default,
@@ -186,7 +194,7 @@ impl Default for Code<TwoPhaseCommit, dyn tpc::Rules> {
     }
 }
 
-impl Default for Code<Paxos, dyn paxos::Rules> {
+impl<V: Data> Default for Code<PaxosOn<V>, dyn paxos::Rules> {
     fn default() -> Self {
         Self::published(&paxos::Published)
     }
@@ -298,11 +306,7 @@ pub fn two_phase_commit() -> Vec<Mutant<TwoPhaseCommit, dyn tpc::Rules>> {
             "nobody stays in doubt",
             "the coordinator ignores inquiries about unknown transactions",
         ),
-        Code::<TwoPhaseCommit, _>::tampering(|_, input| {
-            if let Input::Timeout(tpc::Timer::Resend(transaction)) = *input {
-                *input = Input::Timeout(tpc::Timer::Inquire(transaction));
-            }
-        })
+        Code::<TwoPhaseCommit, _>::forgetting(|timer| matches!(timer, tpc::Timer::Resend(_)))
         .named(
             "never-resends",
             "the coordinator forgets",
@@ -361,6 +365,7 @@ pub fn two_phase_commit() -> Vec<Mutant<TwoPhaseCommit, dyn tpc::Rules>> {
             )
             .at(crate::sizes::COOPERATIVE),
     ];
+    all.extend(commit::all());
     all.extend(timers::two_phase_commit());
     all
 }
@@ -426,9 +431,18 @@ pub fn paxos() -> Vec<Mutant<Paxos, dyn paxos::Rules>> {
             "an acceptor does not repeat its vote for a learner that asks",
         ),
     ];
-    all.extend(larger::paxos());
+    all.extend(paxos_on());
+    all.extend(single_decree::reads());
     all.extend(small::paxos());
     all.extend(timers::paxos());
+    all
+}
+
+/// The mutants of Paxos that apply to any type of values.
+#[doc(hidden)]
+pub fn paxos_on<V: Data + Default>() -> Vec<Mutant<PaxosOn<V>, dyn paxos::Rules>> {
+    let mut all = larger::paxos();
+    all.extend(single_decree::all());
     all
 }
 

@@ -17,6 +17,10 @@ pub struct Size {
     /// Acceptors
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=9))]
     pub acceptors: u8,
+    /// Learners
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=9))]
+    #[serde(skip_serializing_if = "is_one")]
+    pub learners: u8,
     /// The sizes of the quorums of phase 1 and phase 2, such as 3,2 [default: majorities]
     #[arg(long, value_name = "ONE,TWO")]
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -24,7 +28,11 @@ pub struct Size {
     /// Maximum number of ballots per proposer before stabilisation
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..))]
     pub ballots: u8,
-    /// Let the learner ask for the chosen value even before stabilisation
+    /// Let the client also read at each learner, and send each proposer a second value
+    #[arg(long)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub more_requests: bool,
+    /// Let the learners ask for the chosen value even before stabilisation
     #[arg(long)]
     pub early_timers: bool,
     /// Let a crash lose the writes that are not synced yet [default: lazy; if that is too slow,
@@ -40,4 +48,8 @@ pub struct Size {
     #[command(flatten)]
     #[serde(flatten)]
     pub settings: PaxosSettings,
+}
+
+fn is_one(number: &u8) -> bool {
+    *number == 1
 }

@@ -351,6 +351,15 @@ pub const FURTHER: &[Section] = &[
             },
             Line {
                 mark: '✓',
+                text: "Paxos is safe with 4 acceptors and quorums of 3 and 2. With 2 acceptors, it \
+                       is safe while a client reads at 2 learners.",
+                rows: &[
+                    Row::new("paxos", sizes::FLEXIBLE_QUORUMS, Method::SafetySearch, 0.2),
+                    Row::new("paxos", sizes::TWO_LEARNERS, Method::SafetySearch, 0.2),
+                ],
+            },
+            Line {
+                mark: '✓',
                 text: "As real nodes run them, Raft and Multi-Paxos pass with lost disk writes, and \
                        with a server that cannot receive. Raft also passes with membership changes.",
                 rows: &[

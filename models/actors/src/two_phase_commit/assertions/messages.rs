@@ -1,79 +1,44 @@
-//! Checks that a process sends a message or emits an output only when two-phase commit allows it.
-//! For example, the coordinator may commit only after every participant has voted Yes.
-//!
-//! These properties restate the protocol independently of [`quorate::two_phase_commit::Rules`].
+//! When a process may send each message. For example, the coordinator may send Commit only after
+//! every participant has voted Yes.
 
 use quorate::protocol::{Effect, Input, ProcessId};
 use quorate::two_phase_commit::{
-    COORDINATOR, Decision, Message, Output, Progress, State, Status, TransactionId, Vote,
+    COORDINATOR, Decision, Message, Output, Progress, State, Status, Vote,
 };
-use quorate_checker::Claimed;
-use quorate_system::promises::{ProtocolStep, promise};
+use quorate_actors::assertions::{Assertions, Step};
 
-use super::properties::{AnyTwoPhaseCommit, Model};
-use crate::presentation::properties;
+use super::{TwoPhaseCommit, is_committed, is_prepared, is_retired, open, progress, status};
 
-properties! {
-    PREPARES = "a Prepare retires only finished transactions",
-        title "A Prepare goes to a participant, and retires only finished transactions";
-    COMMITS = "a coordinator commits only when all have voted yes",
-        title "The coordinator commits only after every participant has voted yes";
-    FORGETS = "a coordinator forgets a commit only when all have acknowledged it",
-        title "The coordinator forgets a commit only after every acknowledgement";
-    STATES = "a vote, decision, acknowledgement or inquiry states its sender's status",
-        title "Each vote, decision, acknowledgement and inquiry is true of its sender";
-    OBEYS = "a prepared participant finishes only as it is told",
-        title "A prepared participant finishes only on receiving that decision";
-    FORCES = "a new promise or commit is forced before it is sent",
-        title "A new promise or commit is forced to disk before it is sent";
-}
-
-pub(super) fn add<P: AnyTwoPhaseCommit>(checked: &mut Claimed<Model<P>>) {
-    promise(checked, PREPARES, prepares_correctly);
-    promise(checked, COMMITS, commits_unanimously);
-    promise(checked, FORGETS, forgets_acknowledged_commits);
-    promise(checked, STATES, states_its_status);
-    promise(checked, OBEYS, finishes_as_told);
-    promise(checked, FORCES, forces_first);
-}
-
-fn open(state: &State) -> impl Iterator<Item = (TransactionId, &Progress)> {
-    let transactions = match state {
-        State::Coordinator(coordinator) => Some(&coordinator.transactions),
-        State::Participant(_) => None,
-    };
-    (transactions.into_iter().flatten()).map(|(id, progress)| (*id, progress))
-}
-
-fn progress(state: &State, transaction: TransactionId) -> Option<&Progress> {
-    open(state).find_map(|(id, progress)| (id == transaction).then_some(progress))
-}
-
-fn status(state: &State, transaction: TransactionId) -> Option<&Status> {
-    match state {
-        State::Coordinator(_) => None,
-        State::Participant(participant) => participant.statuses.get(&transaction),
-    }
-}
-
-fn is_retired(state: &State, transaction: TransactionId) -> bool {
-    matches!(state, State::Participant(it) if transaction < it.watermark)
-        && status(state, transaction).is_none()
-}
-
-fn is_prepared(state: &State, transaction: TransactionId) -> bool {
-    matches!(status(state, transaction), Some(Status::Prepared { .. }))
-}
-
-fn is_committed(state: &State, transaction: TransactionId) -> bool {
-    status(state, transaction) == Some(&Status::Committed)
-        || matches!(
-            progress(state, transaction),
-            Some(Progress::Committed { .. })
+/// The assertions on what each message implies.
+pub fn message_assertions() -> Assertions<TwoPhaseCommit> {
+    Assertions::new()
+        .assert(
+            "a Prepare retires only finished transactions",
+            prepares_correctly,
+        )
+        .assert(
+            "a coordinator commits only when all have voted yes",
+            commits_unanimously,
+        )
+        .assert(
+            "a coordinator forgets a commit only when all have acknowledged it",
+            forgets_acknowledged_commits,
+        )
+        .assert(
+            "a vote, decision, acknowledgement or inquiry states its sender's status",
+            states_its_status,
+        )
+        .assert(
+            "a prepared participant finishes only as it is told",
+            finishes_as_told,
+        )
+        .assert(
+            "a new promise or commit is forced before it is sent",
+            forces_first,
         )
 }
 
-fn prepares_correctly<P: AnyTwoPhaseCommit>(step: &ProtocolStep<'_, P>) -> bool {
+fn prepares_correctly(step: &Step<'_, TwoPhaseCommit>) -> bool {
     step.sent().all(|(to, message)| {
         let Message::Prepare {
             transaction,
@@ -89,13 +54,14 @@ fn prepares_correctly<P: AnyTwoPhaseCommit>(step: &ProtocolStep<'_, P>) -> bool 
         let is_finished_there = |progress: &Progress| {
             matches!(progress, Progress::Committed { unacknowledged, .. } if !unacknowledged.contains(&to))
         };
+        let mut retired = open(step.after).filter(|(id, _)| id < retired_below);
         participants.contains(&to)
             && (peers.iter()).all(|peer| *peer != to && participants.contains(peer))
-            && open(step.after).all(|(id, it)| id >= *retired_below || peers.is_empty() && is_finished_there(it))
+            && retired.all(|(_, progress)| peers.is_empty() && is_finished_there(progress))
     })
 }
 
-fn commits_unanimously<P: AnyTwoPhaseCommit>(step: &ProtocolStep<'_, P>) -> bool {
+fn commits_unanimously(step: &Step<'_, TwoPhaseCommit>) -> bool {
     open(step.after).all(|(transaction, now)| {
         let (before, vote) = (progress(step.before, transaction), Vote::Yes);
         let has_voted = |participant: &ProcessId| {
@@ -111,7 +77,7 @@ fn commits_unanimously<P: AnyTwoPhaseCommit>(step: &ProtocolStep<'_, P>) -> bool
     })
 }
 
-fn forgets_acknowledged_commits<P: AnyTwoPhaseCommit>(step: &ProtocolStep<'_, P>) -> bool {
+fn forgets_acknowledged_commits(step: &Step<'_, TwoPhaseCommit>) -> bool {
     open(step.before).all(|(transaction, before)| {
         let Progress::Committed { unacknowledged, .. } = before else {
             return true;
@@ -126,7 +92,7 @@ fn forgets_acknowledged_commits<P: AnyTwoPhaseCommit>(step: &ProtocolStep<'_, P>
     })
 }
 
-fn states_its_status<P: AnyTwoPhaseCommit>(step: &ProtocolStep<'_, P>) -> bool {
+fn states_its_status(step: &Step<'_, TwoPhaseCommit>) -> bool {
     let (before, after) = (step.before, step.after);
     let is_decided = |transaction, decision| match decision {
         Decision::Commit => is_committed(after, transaction),
@@ -160,7 +126,7 @@ fn states_its_status<P: AnyTwoPhaseCommit>(step: &ProtocolStep<'_, P>) -> bool {
         })
 }
 
-fn finishes_as_told<P: AnyTwoPhaseCommit>(step: &ProtocolStep<'_, P>) -> bool {
+fn finishes_as_told(step: &Step<'_, TwoPhaseCommit>) -> bool {
     let State::Participant(before) = step.before else {
         return true;
     };
@@ -180,7 +146,7 @@ fn finishes_as_told<P: AnyTwoPhaseCommit>(step: &ProtocolStep<'_, P>) -> bool {
     })
 }
 
-fn forces_first<P: AnyTwoPhaseCommit>(step: &ProtocolStep<'_, P>) -> bool {
+fn forces_first(step: &Step<'_, TwoPhaseCommit>) -> bool {
     let before = step.before;
     let mut unforced = (step.effects.iter()).take_while(|it| !matches!(it, Effect::Persist(_)));
     unforced.all(|effect| match *effect {
