@@ -98,7 +98,7 @@ pub const EXHIBITS: &[Exhibit] = &{
             ("bakwc/PySyncObj", 169),
             ("nats-io/nats-server", 7955),
         ]),
-        of_raft("commits-what-is-there", Safety, Test).seen_in(&[
+        of_raft("heartbeat-commits-too-much", Safety, Test).seen_in(&[
             ("scylladb/scylladb", 9965),
             ("atomix/copycat", 265),
             ("rabbitmq/ra", 508),
@@ -109,7 +109,7 @@ pub const EXHIBITS: &[Exhibit] = &{
             ("lerna-stack/akka-entity-replication", 152),
         ]),
         of_raft("any-log-will-do", Safety, Reading).seen_in(&[("ktoso/akka-raft", 51)]),
-        of_raft("longer-log-wins", Safety, Unsaid)
+        of_raft("elects-the-longest-log", Safety, Unsaid)
             .seen_in(&[("sile/noraft", 22), ("streed/simpleRaft", 10)]),
         of_raft("ignores-voted-for", Safety, Test).seen_in(&[
             ("camunda/camunda", 5356),
@@ -117,11 +117,11 @@ pub const EXHIBITS: &[Exhibit] = &{
             ("eliben/raft", 27),
             ("microsoft/CCF", 5891),
         ]),
-        of_raft("counts-earlier-votes", Safety, Reading).seen_in(&[("andreev-io/little-raft", 44)]),
+        of_raft("counts-old-votes", Safety, Reading).seen_in(&[("andreev-io/little-raft", 44)]),
         of_raft("restart-loses-term", Safety, Reading).seen_in(&[("wenweihu86/raft-java", 57)]),
-        of_raft("pre-votes-are-votes", Safety, Reading).seen_in(&[("canonical/raft", 196)]),
+        of_raft("counts-pre-votes", Safety, Reading).seen_in(&[("canonical/raft", 196)]),
         of_raft("entries-not-forced", Safety, Reading).seen_in(&[("tikv/tikv", 994)]),
-        of_raft("counts-itself-at-once", Safety, Reading).seen_in(&[("deventlab/d-engine", 329)]),
+        of_raft("counts-unsynced-entries", Safety, Reading).seen_in(&[("deventlab/d-engine", 329)]),
         of_raft("conflict-stays-behind-snapshot", Liveness, Test)
             .seen_in(&[("hashicorp/raft", 697), ("databendlabs/openraft", 559)]),
         of_raft("reads-without-quorum", Safety, Test).seen_in(&[
@@ -141,7 +141,7 @@ pub const EXHIBITS: &[Exhibit] = &{
         of_raft("hears-candidates", Liveness, Test)
             .seen_in(&[("etcd-io/etcd", 12959)])
             .and_here(),
-        of_raft("leads-on", Liveness, Test)
+        of_raft("never-steps-down", Liveness, Test)
             .seen_in(&[
                 ("databendlabs/openraft", 2080),
                 ("cockroachdb/cockroach", 6219),
@@ -152,7 +152,8 @@ pub const EXHIBITS: &[Exhibit] = &{
             .seen_in(&[("redpanda-data/redpanda", 2606), ("hashicorp/raft", 487)]),
         of_raft("hands-over-once", Liveness, Test).seen_in(&[("canonical/go-dqlite", 271)]),
         of_raft("no-vote-in-transfer", Liveness, Unsaid).seen_in(&[("baidu/braft", 262)]),
-        of_raft("never-gives-up", Liveness, Use).seen_in(&[("databendlabs/openraft", 1747)]),
+        of_raft("never-aborts-transfers", Liveness, Use)
+            .seen_in(&[("databendlabs/openraft", 1747)]),
         of_raft("never-sends-snapshots", Liveness, Use).seen_in(&[("camunda/camunda", 4451)]),
         of_membership("single-server-change", Safety, Reading)
             .seen_in(&[("atomix/copycat", 23), ("AxonIQ/axon-server-se", 120)]),

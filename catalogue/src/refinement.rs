@@ -2,6 +2,7 @@
 //! mutant breaks, and checking that the protocol refines its abstract specification.
 
 use clap::{Arg, ArgMatches, Command};
+use quorate_actors::raft::assertions::names;
 use quorate_checker::Settings;
 use quorate_checker::cli::{AddedCommand, Format, json, paragraph, print};
 use quorate_checker::entry::{Entry, MutantSummary, UsageError, find};
@@ -31,8 +32,8 @@ const PROVED: &[&str] = &[
     raft::properties::TERMS_GROW,
     raft::properties::LOG_TERMS_GROW,
     raft::properties::ANSWERS_ARE_DURABLE,
-    raft::local_rules::ELECTION_RESTRICTION,
-    raft::local_rules::MARKS_COMMITTED,
+    names::VOTES,
+    names::MARKS_COMMITTED,
 ];
 
 /// Overrides how some mutants are checked. Each row is (mutant, instance, extra flags, property).
@@ -48,7 +49,7 @@ const ALSO: &[(&str, &str, &str, &str)] = &[
         paxos::properties::CHOSEN_ONCE,
     ),
     (
-        "counts-earlier-votes",
+        "counts-old-votes",
         "election",
         "--forgets-spent false",
         raft::properties::ELECTION_SAFETY,
@@ -57,7 +58,7 @@ const ALSO: &[(&str, &str, &str, &str)] = &[
         "marks-leaders-commit",
         "heartbeats",
         "--unmarked-max 1",
-        raft::local_rules::MARKS_COMMITTED,
+        names::MARKS_COMMITTED,
     ),
     (
         "counts-refusals",

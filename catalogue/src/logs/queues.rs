@@ -1,7 +1,8 @@
 //! Checks that a leader's in-flight messages and pending reads stay within its [`Limits`]. If these
 //! queues grew without bound, a search would never end.
 
-use quorate::replicated_log::{Limits, Register, Sending};
+use quorate::replicated_log::{Limits, Register};
+use quorate_actors::assertions::leaders::is_within_limits;
 use quorate_checker::{Growth, Property};
 use quorate_system::scoped::{self, All};
 use quorate_system::{Application, Process, System};
@@ -16,11 +17,6 @@ pub(crate) fn within<P: AnyLog, A: Application<P> + 'static>(
 }
 
 fn fits(server: &Replica<'_, Register>, limits: &Limits) -> bool {
-    let mut windows = server.progress().map(|it| match &it.sending {
-        Sending::Probe => 0,
-        Sending::Pipeline { in_flight } => in_flight.len(),
-        Sending::Snapshot(sent) => sent.in_flight.len(),
-    });
-    windows.all(|used| used <= limits.in_flight_messages_max)
-        && server.pending_reads() <= limits.reads_max
+    let leading = server.leading.as_ref();
+    leading.is_none_or(|it| is_within_limits(it.progress, it.reads, limits))
 }

@@ -39,7 +39,6 @@ impl Family for MembershipEntry {
     fn presentation() -> Presentation {
         static TITLES: Titles = Titles::of(&[
             raft::properties::TITLES,
-            raft::promises::TITLES,
             raft::local_rules::TITLES,
             properties::TITLES,
             liveness::TITLES,

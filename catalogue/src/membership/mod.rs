@@ -5,6 +5,7 @@
 use std::num::NonZeroU16;
 
 use quorate::raft::{Extensions, Limits, Published, Raft, Register, Rules, WithMembers};
+use quorate_actors::raft::assertions;
 use quorate_checker::Claimed;
 use quorate_system::mutant::Mutated;
 use quorate_system::{System, SystemState};
@@ -33,20 +34,20 @@ pub type Model = System<MutatedRaft, Operator>;
 /// A state of the model.
 pub type ModelState = SystemState<MutatedRaft, Operator>;
 
-fn protocol(
-    parameters: &Parameters,
-    rules: &'static dyn Rules,
-) -> Raft<Machine, &'static dyn Rules> {
-    let limits = Limits {
+fn limits(parameters: &Parameters) -> Limits {
+    Limits {
         tail_bytes_max: 0,
         unmarked_max: match parameters.unmarked_max {
             0 => u64::MAX,
             entries => entries,
         },
         ..Limits::default()
-    };
+    }
+}
+
+fn extensions(parameters: &Parameters) -> Extensions {
     let has_transfer = parameters.transfers > 0 || parameters.names_successor;
-    let extensions = Extensions {
+    Extensions {
         pre_vote: parameters.pre_vote,
         ignores_candidates: parameters.ignores_candidates,
         check_quorum: NonZeroU16::new(parameters.check_quorum.into()),
@@ -54,10 +55,18 @@ fn protocol(
         minimum_timeout: parameters.minimum_timeout,
         breaks_ties: false,
         rollback_checks: false,
-    };
-    let raft = Raft::with_rules(parameters.servers(), limits, rules);
+    }
+}
+
+fn protocol(
+    parameters: &Parameters,
+    rules: &'static dyn Rules,
+) -> Raft<Machine, &'static dyn Rules> {
+    let raft = Raft::with_rules(parameters.servers(), limits(parameters), rules);
     let raft = raft.and_then(|raft| raft.with_voters(parameters.voters.0));
-    let raft = raft.expect("valid parameters").with_extensions(extensions);
+    let raft = raft
+        .expect("valid parameters")
+        .with_extensions(extensions(parameters));
     raft.with_lag_max(parameters.lag_max)
 }
 
@@ -79,7 +88,12 @@ pub fn model(parameters: &Parameters, bug: Option<Bug>) -> Claimed<Model> {
         properties,
         fairness: liveness::fairness(parameters),
     };
-    crate::raft::promises::add(&mut checked, parameters.voters.0);
+    let all = assertions(
+        parameters.voters.0,
+        extensions(parameters),
+        limits(parameters),
+    );
+    crate::assertions::add(&mut checked, &all);
     if let Some(state) = start::prepared(&checked.model) {
         checked.model.begin_at(state);
     }

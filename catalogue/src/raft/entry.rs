@@ -22,7 +22,7 @@ use super::properties::{
 };
 use super::sole_candidate::ELECTED;
 use super::transfers::SUCCEEDS;
-use super::{batches, model, settling, ties, unbounded_model};
+use super::{add_assertions, batches, model, settling, unbounded_model};
 use crate::actor_mutants::{Exception, actor_mutants, moved};
 use crate::entry::{features, find, instances_and_mutants, liveness_choices};
 use crate::keep_alives::announce;
@@ -46,7 +46,7 @@ fn keep_alive(message: &Message<Register>) -> Option<Message<Register>> {
 const IN_ACTOR_MODEL: &[Exception] = &[
     Exception::Buffered("vote-not-forced"),
     Exception::Buffered("entries-not-forced"),
-    Exception::Buffered("counts-itself-at-once"),
+    Exception::Buffered("counts-unsynced-entries"),
     Exception::Buffered("pre-vote-term-not-forced"),
     moved("transfer-compares-length", "transfer", SUCCEEDS)
         .with_flags("--servers 2 --commands 0 --snapshots 1 --drops 0"),
@@ -69,7 +69,7 @@ const IN_ACTOR_MODEL: &[Exception] = &[
         .with_flags("--terms 1 --terms-left 2 --commands 2 --in-flight-max 2"),
     moved("never-probes", "catches-up-by-snapshot", CATCHES_UP)
         .with_flags("--terms 1 --terms-left 2 --drops 1 --in-flight-max 1"),
-    moved("counts-earlier-votes", "election", ELECTION_SAFETY)
+    moved("counts-old-votes", "election", ELECTION_SAFETY)
         .with_flags("--terms 2 --forgets-spent false"),
     moved("counts-refusals", "election", ELECTION_SAFETY)
         .with_flags("--terms 2 --forgets-spent false"),
@@ -111,9 +111,7 @@ impl Family for RaftEntry {
     fn presentation() -> Presentation {
         static TITLES: Titles = Titles::of(&[
             super::properties::TITLES,
-            super::promises::TITLES,
             super::local_rules::TITLES,
-            super::election_timer::TITLES,
             super::events::TITLES,
             super::liveness::TITLES,
             super::bounded_liveness::TITLES,
@@ -121,8 +119,6 @@ impl Family for RaftEntry {
             super::sole_candidate::TITLES,
             super::steadiness::TITLES,
             super::transfers::TITLES,
-            ties::TITLES,
-            logs::check_quorum::TITLES,
             logs::goals::TITLES,
             logs::situations::TITLES,
         ]);
@@ -195,12 +191,8 @@ impl Described for RaftEntry {
 
 /// Builds the model from valid parameters, with the bug `mutant` if one is given.
 fn build(parameters: Parameters, mutant: Option<&str>) -> Box<dyn AnyModel> {
-    let mutant = mutant.map(|name| find(name, MUTANTS));
-    let Parameters {
-        keep_alives,
-        breaks_ties,
-        ..
-    } = parameters;
+    let mutant = mutant.map(|name| find(name, &MUTANTS));
+    let keep_alives = parameters.keep_alives;
     let protocol = move |parameters: &Parameters| {
         let mut raft = mutant.map_or_else(|| unmutated(parameters), |it| it.protocol(parameters));
         // The model adds keep-alive messages through `raft.effects`, a function that rewrites
@@ -212,9 +204,7 @@ fn build(parameters: Parameters, mutant: Option<&str>) -> Box<dyn AnyModel> {
     };
     let bounded_model = move |parameters: &Parameters| {
         let mut checked = model(parameters, protocol(parameters));
-        if parameters.pre_vote {
-            ties::add(&mut checked, parameters.servers, breaks_ties);
-        }
+        add_assertions(&mut checked, parameters);
         checked
     };
     if parameters.is_unbounded() {

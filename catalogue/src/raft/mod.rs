@@ -4,6 +4,7 @@ use std::num::NonZeroU16;
 
 use quorate::protocol::ProcessId;
 use quorate::raft::{ENTRY_BYTES, Extensions, Limits, Raft, Register, Rules};
+use quorate_actors::raft::assertions;
 use quorate_checker::Claimed;
 use quorate_system::System;
 use quorate_system::renumbering::{quotient, same_steps};
@@ -14,7 +15,6 @@ mod abstraction;
 pub mod application;
 pub(crate) mod batches;
 pub mod bounded_liveness;
-mod election_timer;
 pub mod entry;
 pub mod events;
 pub mod liveness;
@@ -23,19 +23,18 @@ pub mod mutants;
 pub(crate) mod other_terms;
 pub mod parameters;
 pub(crate) mod predicates;
-pub(crate) mod promises;
 pub mod properties;
 mod settling;
 pub(crate) mod sole_candidate;
 pub(crate) mod spent;
 pub(crate) mod steadiness;
 pub mod terms;
-mod ties;
 pub(crate) mod transfers;
 
 pub(crate) use abstraction::value_of;
 use application::Clients;
 use liveness::Unbounded;
+use mutants::MutatedRaft;
 use parameters::Parameters;
 use properties::AnyRaft;
 
@@ -66,10 +65,8 @@ pub(crate) fn limits(parameters: &Parameters) -> Limits {
     }
 }
 
-/// Builds the protocol. `rules` supplies Raft's decision logic, which a mutant may override. The
-/// parameters must be valid.
-pub fn protocol<R: Rules>(parameters: &Parameters, rules: R) -> Raft<Register, R> {
-    let extensions = Extensions {
+fn extensions(parameters: &Parameters) -> Extensions {
+    Extensions {
         pre_vote: parameters.pre_vote,
         ignores_candidates: parameters.ignores_candidates,
         check_quorum: NonZeroU16::new(parameters.check_quorum.into()),
@@ -80,9 +77,15 @@ pub fn protocol<R: Rules>(parameters: &Parameters, rules: R) -> Raft<Register, R
         minimum_timeout: false,
         breaks_ties: parameters.breaks_ties,
         rollback_checks: false,
-    };
+    }
+}
+
+/// Builds the protocol. `rules` supplies Raft's decision logic, which a mutant may override. The
+/// parameters must be valid.
+pub fn protocol<R: Rules>(parameters: &Parameters, rules: R) -> Raft<Register, R> {
     let raft = Raft::with_rules(parameters.servers.into(), limits(parameters), rules);
-    raft.expect("valid parameters").with_extensions(extensions)
+    raft.expect("valid parameters")
+        .with_extensions(extensions(parameters))
 }
 
 /// Builds the model and the properties for `protocol`.
@@ -97,20 +100,20 @@ pub fn model<P: AnyRaft>(parameters: &Parameters, protocol: P) -> Claimed<Model<
         false => bounded_liveness::fairness(parameters),
     };
     properties.extend(of_fair_runs);
-    properties.extend(election_timer::safety(parameters));
     properties.extend(local_rules::safety(parameters));
     properties.extend(steadiness::safety(parameters));
     properties.extend(transfers::safety(parameters));
     properties.extend(events::properties(parameters));
     let environment = parameters.environment.clone();
     let model = System::new(protocol, clients(parameters), environment);
-    let mut checked = property::claimed(model, properties, fairness);
+    property::claimed(model, properties, fairness)
+}
+
+/// Adds the assertions of the actor model, which check every step of a server.
+fn add_assertions(checked: &mut Claimed<Model<MutatedRaft>>, parameters: &Parameters) {
     let voters = (0..parameters.servers).map(ProcessId).collect();
-    promises::add(&mut checked, voters);
-    if parameters.check_quorum > 0 {
-        promises::add_check_quorum(&mut checked, parameters.servers, parameters.check_quorum);
-    }
-    checked
+    let all = assertions(voters, extensions(parameters), limits(parameters));
+    crate::assertions::add(checked, &all);
 }
 
 /// Builds the model and the properties for elections with no bound on the term.

@@ -74,7 +74,7 @@ fn the_default_run_has_the_instances_of_the_bugs_that_need_a_combination() {
         ("raft", "marks-leaders-commit"),
         ("raft", "mixes-snapshot-chunks"),
         ("quorum-registers", "late-acknowledgement-clears-hint"),
-        ("raft", "ignores-heartbeats"),
+        ("raft", "no-timer-reset"),
         ("raft", "repeats-first-reply"),
     ] {
         let model = catalogue::model(model).expect("a model");

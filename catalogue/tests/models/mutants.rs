@@ -94,7 +94,7 @@ fn the_published_protocol_breaks_nothing_in_the_instances_of_the_mutants() {
 /// What of its claims does not come out as expected.
 macro_rules! broken_in {
     ($protocol:ident, $mutant:expr, $instance:expr) => {{
-        let mutant = find($mutant, $protocol::mutants::MUTANTS);
+        let mutant = find($mutant, &$protocol::mutants::MUTANTS);
         let parameters = $protocol::parameters::INSTANCES.parameters($instance);
         let checked = $protocol::model(&parameters, mutant.protocol(&parameters));
         let (model, properties, fairness) = checked.parts();
@@ -117,9 +117,8 @@ fn without_what_an_instance_was_made_for_its_mutant_survives() {
             "sends-no-sessions",
             &["snapshot", "snapshot-cut-short", "sessions"][..],
         ),
-        ("restores-no-sessions", &["snapshot-crash", "sessions"]),
         ("counts-earlier-rounds", &["reads", "commands"]),
-        ("commits-with-two", &["replication", "figure-8"]),
+        ("commits-two-copies", &["replication", "figure-8"]),
     ] {
         for instance in instances {
             let broken = broken_in!(raft, mutant, instance);
@@ -187,7 +186,7 @@ fn overridden_in_actors(rules: &str) -> Vec<&'static str> {
 #[test]
 fn every_rule_of_raft_has_a_mutant() {
     let source = include_str!("../../../src/raft/rules.rs");
-    let mut names = overridden(raft::mutants::MUTANTS);
+    let mut names = overridden(&raft::mutants::MUTANTS);
     names.extend(overridden(membership::mutants::MUTANTS));
     names.extend(roster::mutants::overridden_raft_rules());
     names.extend(overridden_in_actors("raft::Rules"));

@@ -2,12 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use quorate::protocol::{Effect, Protocol};
-use quorate::raft as consensus;
 use quorate_checker::Settings;
 use quorate_models::catalogue::model;
-use quorate_models::raft;
-use quorate_system::explore;
 
 use crate::named;
 use crate::setters::MutantSummarySetters;
@@ -37,68 +33,6 @@ fn assert_broken_by(name: &str, mutant: &str, breaks: &'static str) {
         report.unwrap().counterexample.is_some(),
         "{mutant} keeps: {breaks}"
     );
-}
-
-fn each<P: Protocol>(mut effects: Vec<Effect<P>>, change: fn(&mut Effect<P>)) -> Vec<Effect<P>> {
-    effects.iter_mut().for_each(change);
-    effects
-}
-
-/// Rewrites the effects that match a pattern, and expects a promise to be violated.
-macro_rules! assert_broken_if {
-    ($protocol:ident, $instance:expr, $breaks:expr, $pattern:pat => $change:expr) => {{
-        let parameters = $protocol::parameters::INSTANCES.parameters($instance);
-        let breaks = $breaks;
-        let mut protocol = $protocol::mutants::unmutated(&parameters);
-        protocol.effects = Some(|_, _, effects| {
-            each(effects, |effect| {
-                if let $pattern = effect {
-                    $change
-                }
-            })
-        });
-        let checked = $protocol::model(&parameters, protocol);
-        let options = Settings {
-            stop_at: Some(breaks),
-            ..Settings::default()
-        };
-        let found = explore(&checked.model, &checked.properties, &[], &options);
-        assert!(
-            found.verdict(breaks).unwrap().counterexample().is_some(),
-            "{breaks}"
-        );
-    }};
-}
-
-#[test]
-fn each_promise_of_raft_is_broken_by_some_bug() {
-    use consensus::{Message, Output};
-    let open = &mut promises(include_str!("../../src/raft/promises.rs"));
-    for (promise, mutant) in [
-        ("a vote is the only one", "length-before-term"),
-        ("a server leads only", "half-is-a-quorum"),
-        ("a changed term", "entries-not-forced"),
-        (
-            "a leader records",
-            "counts-earlier-answers --forgets-spent false",
-        ),
-        ("a commit index", "figure-8"),
-        ("a read is answered", "reads-without-quorum"),
-        ("a timeout makes", "resends-without-asking"),
-    ] {
-        assert_broken_by("raft", mutant, take(open, promise));
-    }
-    assert_broken_if!(raft, "election", take(open, "a message carries"),
-        Effect::Send { message: Message::Vote { term, .. }, .. } => *term += 1);
-    assert_broken_if!(raft, "election", take(open, "a request for votes"),
-        Effect::Send { message: Message::RequestVote { last, .. }, .. } => last.index += 1);
-    assert_broken_if!(raft, "replication", take(open, "a leader sends"),
-        Effect::Send { message: Message::AppendEntries { commit, .. }, .. } => *commit += 1);
-    assert_broken_if!(raft, "replication", take(open, "a response states"),
-        Effect::Send { message: Message::Appended { matched, .. }, .. } => *matched += 1);
-    assert_broken_if!(raft, "stranger", take(open, "a client is answered"),
-        Effect::Emit(Output::Opened { session, .. }) => *session += 1);
-    assert!(open.is_empty(), "{open:?}");
 }
 
 #[test]

@@ -29,9 +29,6 @@ where
     broken.map(|verdict| verdict.property.name).collect()
 }
 
-/// The promise that restates the published rule. A safe variant breaks it, and nothing else.
-const COMMITS_BY_MAJORITY: &str = "a commit index advances only over replicated entries";
-
 /// Elects with more than half, and commits with half.
 #[derive(Clone, Copy, Debug)]
 struct CommitsWithHalf;
@@ -62,7 +59,7 @@ fn of_an_even_number_of_servers_half_may_commit_if_more_elect() {
     for parameters in [two, Parameters { terms: 2, ..four }] {
         let name = format!("{} servers", parameters.servers);
         let broken = broken(&parameters, protocol(&parameters, CommitsWithHalf));
-        assert_eq!(broken, [COMMITS_BY_MAJORITY], "{name}");
+        assert!(broken.is_empty(), "{name}: {broken:?}");
     }
 }
 
@@ -70,7 +67,7 @@ fn of_an_even_number_of_servers_half_may_commit_if_more_elect() {
 #[test]
 fn two_of_four_servers_may_commit_where_two_of_five_may_not() {
     let mut mutants = MUTANTS.iter();
-    let mutant = mutants.find(|mutant| mutant.name == "commits-with-two");
+    let mutant = mutants.find(|mutant| mutant.name == "commits-two-copies");
     let mutant = mutant.expect("a listed mutant");
     let five = INSTANCES.parameters(mutant.instance);
     assert_eq!(five.servers, 5);
@@ -79,8 +76,7 @@ fn two_of_four_servers_may_commit_where_two_of_five_may_not() {
         // Among so few nothing is overwritten there, by whatever rules.
         let published = broken(&fewer, unmutated(&fewer));
         assert_eq!(published, ["an entry is overwritten"]);
-        let mut broken = broken(&fewer, mutant.protocol(&fewer));
-        broken.retain(|name| *name != COMMITS_BY_MAJORITY);
+        let broken = broken(&fewer, mutant.protocol(&fewer));
         assert_eq!(broken, published, "{servers} servers");
     }
     let broken = broken(&five, mutant.protocol(&five));

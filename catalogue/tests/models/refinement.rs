@@ -31,9 +31,9 @@ fn detect(name: &str, mutant: &str, instance: &'static str, flags: &str) -> Muta
 /// `.ci/nightly` checks these too, with `cargo catalogue refinement`.
 const SLOW: &[&str] = &[
     "checks-no-term",
-    "commits-what-is-there",
+    "heartbeat-commits-too-much",
     "length-before-term",
-    "longer-log-wins",
+    "elects-the-longest-log",
     "marks-leaders-commit",
 ];
 

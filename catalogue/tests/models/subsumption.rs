@@ -260,7 +260,7 @@ fn the_default_run_finds_the_mutants_of_the_instances_that_it_leaves_to_headline
         match mutant.instance {
             "figure-8" => finds(entry, mutant.mutant, "four-terms", None),
             "commands" => finds(entry, mutant.mutant, "three-terms", None),
-            "heartbeats" if mutant.mutant != "commits-what-is-there" => {
+            "heartbeats" if mutant.mutant != "heartbeat-commits-too-much" => {
                 finds(entry, mutant.mutant, "mix-95", None);
             }
             "heartbeats" => finds(entry, mutant.mutant, "mix-112", None),

@@ -22,6 +22,8 @@ use stateright::actor::ActorModel;
 
 use crate::adapter::Node;
 
+pub mod leaders;
+
 /// The reason that ends the run of a violated assertion.
 pub(crate) const REASON: &str = "The last step violates this assertion.";
 

@@ -45,7 +45,7 @@ use quorate_actors::settings::{CLIENT_RETRY, MESSAGE_BYTES_MAX};
 use quorate_checker::{Liveness, ModelCheck, PerRound, Running};
 use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork, Network};
 
-mod assertions;
+pub mod assertions;
 mod explanations;
 mod flags;
 mod hints;
@@ -72,18 +72,7 @@ const REACHED_APPLY: &str = "the servers that a leader reaches apply a new comma
 
 /// Builds the actors, their network and their faults, without properties.
 pub fn model(size: Size, code: Code<Raft, dyn Rules>) -> ActorModel<Node<Raft>, (), History> {
-    // Allow a leader only as many unacknowledged messages as it needs. If a bug leaks a slot of
-    // this flow-control window, the leader then stalls, and the liveness check can detect the bug.
-    let limits = Limits {
-        in_flight_messages_max: size.commands.max(1).into(),
-        message_bytes_max: if size.single_entries {
-            1
-        } else {
-            MESSAGE_BYTES_MAX
-        },
-        ..Limits::default()
-    };
-    let protocol = Raft::with_rules(size.servers.into(), limits, code.rules);
+    let protocol = Raft::with_rules(size.servers.into(), limits(size), code.rules);
     let protocol = size
         .settings
         .apply_to_raft(protocol.expect("there is a server"));
@@ -99,13 +88,31 @@ pub fn model(size: Size, code: Code<Raft, dyn Rules>) -> ActorModel<Node<Raft>, 
         .record_msg_out(record)
 }
 
+fn limits(size: Size) -> Limits {
+    let mut limits = Limits {
+        // Allow a leader only as many unacknowledged messages as it needs. If a bug leaks a slot of
+        // this flow-control window, the leader then stalls, and the liveness check detects the bug.
+        in_flight_messages_max: size.commands.max(1).into(),
+        message_bytes_max: MESSAGE_BYTES_MAX,
+        ..Limits::default()
+    };
+    if size.single_entries {
+        limits.message_bytes_max = 1;
+    }
+    if size.stored_commits {
+        limits.unmarked_max = 1;
+    }
+    limits
+}
+
 /// The model with its properties and bounds.
 pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
     let servers = (0..size.servers.into()).map(ProcessId);
     let mut assertions = Assertions::new();
     // The search by rounds forgets most of the history between two rounds.
     if !size.rounds && !size.any_terms {
-        assertions = code.select(self::assertions(servers.clone().collect(), size.settings));
+        let (voters, extensions) = (servers.clone().collect(), size.settings.raft_extensions());
+        assertions = code.select(self::assertions(voters, extensions, limits(size)));
     }
     let mut model = model(size, code);
     assertions.attach(&mut model.actors);

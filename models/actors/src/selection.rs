@@ -339,13 +339,18 @@ impl Model {
                 disks(size.lost_writes),
             ),
             Self::Raft(Flags { size, .. }) => format!(
-                "{}, {}{}, {}{}{}",
+                "{}, {}{}, {}{}{}{}",
                 counted(size.servers, "server"),
                 rounds(size.any_terms, size.terms, "term"),
                 size.entries
                     .map_or(String::new(), |it| format!(", logs of length {it}")),
                 counted(size.commands, "command"),
                 options(size.settings, size.early_timers, size.single_entries),
+                if size.stored_commits {
+                    ", each commit written to disk"
+                } else {
+                    ""
+                },
                 faults(size.faults),
             ),
             Self::MultiPaxos(flags @ Flags { size, .. }) => format!(

@@ -70,11 +70,21 @@ impl LogSettings {
         if self.deployed {
             return raft.deployed(&self.timeouts());
         }
-        raft.with_extensions(Extensions {
-            pre_vote: self.pre_vote,
-            check_quorum: self.check_quorum.then(|| self.timeouts().check_quorum()),
-            ..Extensions::default()
-        })
+        raft.with_extensions(self.raft_extensions())
+    }
+
+    /// The options of Raft that these settings select, which its assertions expect of each server.
+    pub fn raft_extensions(self) -> Extensions {
+        let (deployed, timeouts) = (self.deployed, self.timeouts());
+        Extensions {
+            pre_vote: deployed || self.pre_vote,
+            ignores_candidates: deployed,
+            check_quorum: (deployed || self.check_quorum).then(|| timeouts.check_quorum()),
+            transfer: deployed.then(|| timeouts.heartbeats()),
+            minimum_timeout: deployed,
+            breaks_ties: deployed,
+            rollback_checks: deployed,
+        }
     }
 
     /// Enables the selected options of Multi-Paxos.

@@ -68,6 +68,16 @@ macro_rules! with_each_link {
 
 // Raft
 
+pub const ONE_COMMAND: &str = "--commands=1";
+/// A follower acknowledges two messages at once, and a server restarts with its commit index.
+pub const TWO_COMMANDS: &str = "--servers=2 --terms=1 --commands=2 --stored-commits";
+/// A heartbeat reaches a follower whose log is longer than the part that matches.
+pub const STORED_COMMITS: &str = "--rounds --entries=2 --early-timers --stored-commits";
+/// With three servers, one response gives a leader its quorum.
+pub const QUORUM_OF_FOUR: &str = "--servers=4 --terms=1 --commands=0 --entries=1 --check-quorum \
+                                  --early-timers --heartbeat-milliseconds=600";
+/// A longer log with an older last term competes with a committed entry.
+pub const THREE_TERMS: &str = "--rounds --terms=3";
 pub const DEPLOYED: &str = "--deployed --commands=0";
 pub const ONE_DEPLOYED_TERM: &str = "--deployed --terms=1";
 pub const DEAF: &str = "--deployed --terms=1 --commands=0 --deaf=1";
@@ -113,7 +123,9 @@ pub const DEEP_RAFT: Deep = Deep {
         "--servers=5 --terms=1 --commands=0",
         "--rounds --servers=5 --commands=0",
         "--rounds --early-timers",
-        "--rounds --terms=3",
+        STORED_COMMITS,
+        QUORUM_OF_FOUR,
+        THREE_TERMS,
         "--rounds --terms=4 --commands=0 --single-entries",
         "--any-terms --entries=2 --early-timers",
         "--any-terms --entries=2 --deployed",
@@ -187,12 +199,15 @@ pub mod scenarios {
     ];
 
     pub const READS: &str = "--scenario=reads";
+    /// A leader gets a response to a round of its earlier term.
+    pub const LEADS_AGAIN: &str = "--scenario=reads --servers=2 --clients=r --owners=1,1";
     pub const TWO_READS: &str = "--scenario=reads --clients=rwr";
     /// The summary checks this size's safety after stabilisation too.
     pub const LIVE_READS: &str = "--scenario=reads --clients=wr --owners=1 --live";
     pub const LIVE_ELECTION: &str = "--scenario=reads --clients=w --absent=3 --live";
     pub const RETRIES: &str = "--scenario=retries";
     pub const LATE_RETRIES: &str = "--scenario=retries --clients=ww --absent=3";
+    pub const STRANGER: &str = "--scenario=retries --servers=2 --owners=1 --copies=1 --stranger";
     pub const EVICTION: &str = "--scenario=eviction";
     pub const EVICTED_RETRY: &str =
         "--scenario=eviction --clients=w,oo --copies=2 --compacting=2 --absent=3";
@@ -200,6 +215,9 @@ pub mod scenarios {
     pub const SNAPSHOTS: &str = "--scenario=snapshots";
     pub const TWO_SNAPSHOTS: &str = "--scenario=snapshots --owners=1 --compacting=1,3";
     pub const LIVE_SNAPSHOTS: &str = "--scenario=snapshots --clients=w --owners=1 --live";
+    /// A leader asks whether a chunk was lost.
+    pub const PROBED_SNAPSHOT: &str = "--scenario=snapshots --clients=w --owners=1 \
+                                       --early-timers --heartbeat-milliseconds=600";
     /// A follower of Raft installs a snapshot, and then crashes.
     pub const LOST_SNAPSHOT: &str =
         "--scenario=snapshots --clients=w --owners=1 --live --lost-writes=lazy";

@@ -232,7 +232,7 @@ pub fn attack_all() -> Result<(Vec<Attacks>, Vec<Attacks>), UsageError> {
             mutants.push((it.mutant, model.object(it.instance, Some(it.mutant))?));
         }
     }
-    for it in MUTANTS_OF_RAFT {
+    for it in MUTANTS_OF_RAFT.iter() {
         let protocol = raft::without_disks(it.protocol(&Default::default()));
         mutants.push((it.name, Box::new(protocol)));
     }

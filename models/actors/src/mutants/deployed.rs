@@ -1,6 +1,6 @@
 //! Bugs in the options that nodes run, and bugs that only a lost write or a deaf server reveals.
 
-use quorate::protocol::{Input, ProcessId, ProcessSet, Protocol};
+use quorate::protocol::{Effect, Input, ProcessId, ProcessSet, Protocol};
 use quorate::replicated_log::{Entries, StateMachine, Timer};
 use quorate::{multi_paxos, raft};
 
@@ -60,10 +60,10 @@ pub fn raft<M: StateMachine>() -> Vec<Mutant<Raft<M>, dyn raft::Rules>> {
             "tie-breaking: a pre-candidate defers to its rival at every request",
         )
         .at(sizes::DEAF),
-        Code::<Raft<M>, _>::tampering(|server, _| {
-            if let Role::Leader(leader) = &mut server.role {
-                leader.durable = server.log.last().index;
-            }
+        // `ReportDurable` waits only for the writes that precede it.
+        Code::<Raft<M>, _>::rewriting(|_, _, mut effects| {
+            effects.sort_by_key(|effect| !matches!(effect, Effect::ReportDurable(_)));
+            effects
         })
         .named(
             "counts-unsynced-entries",

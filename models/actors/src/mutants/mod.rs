@@ -18,6 +18,7 @@ pub(crate) mod delays;
 mod deployed;
 mod larger;
 mod links;
+mod raft_bugs;
 mod rollbacks;
 pub(crate) mod scenarios;
 mod single_decree;
@@ -451,6 +452,12 @@ pub fn raft() -> Vec<Mutant<crate::raft::Raft, dyn raft::Rules>> {
     raft_on()
 }
 
+/// The same, and those mutants of the scenarios that need no particular state machine.
+#[doc(hidden)]
+pub fn raft_with_scenarios() -> Vec<Mutant<crate::raft::Raft, dyn raft::Rules>> {
+    itertools::concat([raft_on(), scenarios::raft_on()])
+}
+
 fn raft_on<M: Forged>() -> Vec<Mutant<Raft<M>, dyn raft::Rules>> {
     let mut all = vec![
         Code::<Raft<M>, dyn raft::Rules>::overriding(
@@ -536,6 +543,7 @@ fn raft_on<M: Forged>() -> Vec<Mutant<Raft<M>, dyn raft::Rules>> {
     all.extend(deployed::raft());
     all.extend(links::raft());
     all.extend(rollbacks::raft());
+    all.extend(raft_bugs::of_log());
     all
 }
 

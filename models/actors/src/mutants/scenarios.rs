@@ -7,7 +7,7 @@ use quorate::protocol::{Input, ProcessId, ProcessSet, Protocol};
 use quorate::raft::{OrMembership, Purpose};
 use quorate::replicated_log::{
     Applied, Batch, Chunk, Entry, Membership, PendingReads, Proposal, Request, SESSIONS_MAX,
-    Sessions, Snapshot, Stage, Timer,
+    Sessions, Snapshot, Stage, StateMachine, Timer,
 };
 use quorate::{multi_paxos, raft};
 
@@ -535,12 +535,12 @@ fn replicates_no_origins(_: &mut <Raft as Protocol>::State, input: &mut Input<Ra
     }
 }
 
-pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
-    type Own = Code<Raft, dyn raft::Rules>;
-    let mut all = Vec::from(shared_rules!(Own));
-    all.extend(shared::<Raft>());
+/// The mutants of Raft that need no particular state machine.
+pub fn raft_on<M: StateMachine>() -> Vec<Mutant<super::Raft<M>, dyn raft::Rules>> {
+    type Own<M> = Code<super::Raft<M>, dyn raft::Rules>;
+    let mut all = Vec::from(shared_rules!(Own<M>));
     all.extend([
-        Own::overriding(
+        Own::<M>::overriding(
             wrong::ReadsBeforeOwnEntry::RULE,
             &wrong::ReadsBeforeOwnEntry,
         )
@@ -550,6 +550,40 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
             "a new leader serves reads before its first commit",
         )
         .at(sizes::READS),
+        Own::<M>::overriding(wrong::AnyLogWillDo::RULE, &wrong::AnyLogWillDo)
+            .named(
+                "any-log-will-do",
+                "State Machine Safety",
+                "a voter skips the comparison of logs",
+            )
+            .at(sizes::SNAPSHOTS),
+        Own::<M>::overriding(wrong::IgnoresVotedFor::RULE, &wrong::IgnoresVotedFor)
+            .named(
+                "ignores-voted-for",
+                "Election Safety",
+                "a server votes for both the target of a transfer and its rival",
+            )
+            .at(sizes::TRANSFER),
+        Own::<M>::overriding(
+            wrong::TransferSkipsLogCheck::RULE,
+            &wrong::TransferSkipsLogCheck,
+        )
+        .named(
+            "transfer-skips-log-check",
+            "Leader Completeness",
+            "votes in a leadership transfer skip the comparison of logs",
+        )
+        .at(sizes::ABORTED_TRANSFER),
+    ]);
+    all.extend(super::raft_bugs::of_service());
+    all
+}
+
+pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
+    type Own = Code<Raft, dyn raft::Rules>;
+    let mut all = raft_on();
+    all.extend(shared::<Raft>());
+    all.extend([
         with_constant!(raft::Rules, fn has_lost(u64, u64, bool) -> bool = true)
             .named("stops-on-suspicion", NO_ALARM, SUSPECTS)
             .at(sizes::READS),
@@ -570,30 +604,6 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
                 "a follower stores commands without their sessions",
             )
             .at(sizes::RETRIES),
-        Own::overriding(wrong::AnyLogWillDo::RULE, &wrong::AnyLogWillDo)
-            .named(
-                "any-log-will-do",
-                "State Machine Safety",
-                "a voter skips the comparison of logs",
-            )
-            .at(sizes::SNAPSHOTS),
-        Own::overriding(wrong::IgnoresVotedFor::RULE, &wrong::IgnoresVotedFor)
-            .named(
-                "ignores-voted-for",
-                "Election Safety",
-                "a server votes for both the target of a transfer and its rival",
-            )
-            .at(sizes::TRANSFER),
-        Own::overriding(
-            wrong::TransferSkipsLogCheck::RULE,
-            &wrong::TransferSkipsLogCheck,
-        )
-        .named(
-            "transfer-skips-log-check",
-            "Leader Completeness",
-            "votes in a leadership transfer skip the comparison of logs",
-        )
-        .at(sizes::ABORTED_TRANSFER),
         Own::overriding(wrong::OldMajorityCommits::RULE, &wrong::OldMajorityCommits)
             .named(
                 "old-majority-commits",

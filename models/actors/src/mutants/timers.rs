@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use quorate::protocol::{Input, PerProcess, ProcessId, Protocol};
+use quorate::protocol::{Effect, Input, PerProcess, ProcessId, Protocol};
 use quorate::replicated_log::{Index, Progress, Sending, StateMachine, Timer};
 use quorate::two_phase_commit as tpc;
 use quorate::{multi_paxos, paxos, raft};
@@ -107,15 +107,20 @@ pub fn paxos() -> Vec<Mutant<Paxos, dyn paxos::Rules>> {
 }
 
 pub fn raft<M: StateMachine>() -> Vec<Mutant<Raft<M>, dyn raft::Rules>> {
-    use raft::Message::{AppendEntries, RequestPreVote, RequestVote};
+    use raft::Message::{Appended, NotAppended, RequestPreVote, RequestVote};
     use raft::Role::Leader;
     vec![
-        Code::<Raft<M>, _>::retiming(|server, input, timers, _| {
-            if matches!(received(input), Some(AppendEntries { .. }))
-                && !matches!(server.role, Leader(_))
-            {
-                timers.retain(|(timer, _)| *timer != Timer::Election);
+        Code::<Raft<M>, _>::rewriting(|before, _, mut effects| {
+            let responds = effects.iter().any(|effect| match effect {
+                Effect::Send { message, .. } => {
+                    matches!(message, Appended { .. } | NotAppended { .. })
+                }
+                _ => false,
+            });
+            if responds && !matches!(before.role, Leader(_)) {
+                effects.retain(|effect| !matches!(effect, Effect::SetTimer(Timer::Election)));
             }
+            effects
         })
         .named(
             "no-timer-reset",

@@ -33,6 +33,10 @@ pub struct Size {
     #[arg(long)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub single_entries: bool,
+    /// Write the commit index to disk at each commit
+    #[arg(long)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub stored_commits: bool,
     /// Check only safety, one term at a time, which scales to far larger models
     #[arg(long)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]

@@ -64,6 +64,9 @@ struct Given {
     /// Pass the requests of two clients to the servers as one, as a node does under load
     #[arg(long)]
     batches: bool,
+    /// Let a stranger send a command in the session of client 1
+    #[arg(long)]
+    stranger: bool,
     /// Keep the messages of the first election, and of the sessions' first entries, in flight
     #[arg(long)]
     late_messages: bool,
@@ -114,6 +117,7 @@ impl Given {
         scenario.then_voters = self.then_voters.unwrap_or_default();
         scenario.live = self.live;
         scenario.batches = self.batches;
+        scenario.stranger = self.stranger;
         scenario.late_messages = self.late_messages;
         scenario.reads = self.reads.unwrap_or(scenario.reads);
         scenario.copies = self.copies.unwrap_or(scenario.copies);
@@ -135,6 +139,7 @@ fn apply_shared(matches: &ArgMatches, scenario: &mut Scenario) -> Result<(), Err
     scenario.early_heartbeats = matches.get_flag("early_timers");
     scenario.lost_writes = matches.get_one("lost_writes").copied().flatten();
     scenario.single_entries |= is_given(matches, "single_entries");
+    scenario.stored_commits = is_given(matches, "stored_commits");
     scenario.settings = LogSettings::from_arg_matches(matches)?;
     scenario.settings.deployed = true;
     if let Some(id) = ["terms", "ballots"].iter().find(|id| is_given(matches, id)) {
@@ -314,6 +319,12 @@ pub fn bounds(name: Name, scenario: &Scenario) -> String {
     }
     if scenario.single_entries {
         parts.push("a message has 1 entry".to_owned());
+    }
+    if scenario.stored_commits {
+        parts.push("each commit is written to disk".to_owned());
+    }
+    if scenario.stranger {
+        parts.push("a stranger uses the session of client 1".to_owned());
     }
     if scenario.batches {
         parts.push("requests arrive in pairs".to_owned());

@@ -104,7 +104,7 @@ const fn each_size<const N: usize>(
 const TWO_PHASE_COMMIT: Row = search("2pc", "", 6.0);
 const PAXOS: Row = search("paxos", "", 5.0);
 const SAFE_RAFT: Row = raft(sizes::FOUR_TERMS, 7.0);
-const LIVE_RAFT: Row = raft("--commands=1", 9.0);
+const LIVE_RAFT: Row = raft(sizes::ONE_COMMAND, 9.0);
 const CONFIRMED_COMMIT: Row = stateright("2pc", "--participants=4", 1.3);
 const CONFIRMED_PAXOS: Row = stateright("paxos", "--proposers=2", 7.0);
 
@@ -278,6 +278,7 @@ pub const FURTHER: &[Section] = &[
                     multi_paxos(scenarios::READS, 11.0),
                     raft(scenarios::TWO_READS, 6.4),
                     multi_paxos(scenarios::TWO_READS, 5.1),
+                    raft(scenarios::LEADS_AGAIN, 0.1),
                     raft(scenarios::TWO_WRITERS, 0.6),
                     multi_paxos(scenarios::TWO_WRITERS, 0.3),
                     raft(scenarios::BATCHES, 0.5),
@@ -286,6 +287,7 @@ pub const FURTHER: &[Section] = &[
                     multi_paxos(scenarios::RETRIES, 1.7),
                     raft(scenarios::LATE_RETRIES, 0.3),
                     multi_paxos(scenarios::LATE_RETRIES, 0.8),
+                    raft(scenarios::STRANGER, 0.1),
                     raft(scenarios::EVICTION, 0.6),
                     multi_paxos(scenarios::EVICTION, 0.3),
                     raft(scenarios::EVICTED_RETRY, 0.2),
@@ -296,6 +298,7 @@ pub const FURTHER: &[Section] = &[
                     multi_paxos(scenarios::SNAPSHOTS, 3.9),
                     raft(scenarios::TWO_SNAPSHOTS, 0.6),
                     multi_paxos(scenarios::TWO_SNAPSHOTS, 0.1),
+                    raft(scenarios::PROBED_SNAPSHOT, 0.2),
                     raft(scenarios::UNSYNCED_SNAPSHOTS, 1.3),
                     multi_paxos(scenarios::UNSYNCED_SNAPSHOTS, 1.0),
                     raft(scenarios::TRANSFER, 0.2),
@@ -390,6 +393,11 @@ pub const FURTHER: &[Section] = &[
                 mark: '✓',
                 text: "So is Multi-Paxos, whose members are fixed.",
                 rows: &each_size("multi-paxos", sizes::SMALL_MULTI_PAXOS),
+            },
+            Line {
+                mark: '✓',
+                text: "Raft is safe and live if 2 servers write each commit to their disks.",
+                rows: &[raft(sizes::TWO_COMMANDS, 0.1)],
             },
             Line {
                 mark: '✓',

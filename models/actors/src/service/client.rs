@@ -25,7 +25,7 @@ pub const LAST_STEPS: usize = 2;
 /// The commands and queries that fill a scenario's scripts.
 #[derive_where(Clone, Debug)]
 pub struct Workload<M: Machine> {
-    commands: Vec<M::Command>,
+    pub(super) commands: Vec<M::Command>,
     queries: Vec<M::Query>,
 }
 

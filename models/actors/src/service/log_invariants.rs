@@ -12,6 +12,7 @@ use super::logs::{Log, MultiPaxos, Raft};
 use super::machine::{Machine, Operation};
 use super::safety::says;
 use super::state::State;
+use super::stranger;
 
 const RECOVERS: &str = "leaders recover all chosen slots";
 const FETCHES: &str = "a candidate fetches only durable snapshots";
@@ -107,7 +108,7 @@ impl<M: Machine> LogInvariants for MultiPaxos<M> {
     }
 }
 
-/// Each chosen value is a request that a client has sent.
+/// Each chosen value is a request that a client or the stranger has sent.
 fn validity<M: Machine, H: Record<MultiPaxos<M>>>(history: &H) -> bool {
     history.log().iter().all(|(_, entry)| {
         let (ticket, operation) = match entry.clone() {
@@ -118,7 +119,7 @@ fn validity<M: Machine, H: Record<MultiPaxos<M>>>(history: &H) -> bool {
             } => (tagged.ticket, Some(Operation::Command(tagged.command))),
             _ => return false,
         };
-        history.has_request(ticket, &operation)
+        ticket == stranger::TICKET || history.has_request(ticket, &operation)
     })
 }
 

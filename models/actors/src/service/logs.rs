@@ -118,7 +118,8 @@ impl<M: Machine> Log for Raft<M> {
     }
 
     fn assertions(scenario: &Scenario) -> Assertions<Self> {
-        raft_model::assertions(scenario.first_voters(), scenario.settings)
+        let (voters, limits) = (scenario.first_voters(), scenario.limits(FIRST_LEADER));
+        raft_model::assertions(voters, scenario.settings.raft_extensions(), limits)
     }
 
     fn show_history(history: &Self::History) -> String {

@@ -53,6 +53,7 @@ mod scenario;
 mod server;
 mod situations;
 mod state;
+mod stranger;
 mod tickets;
 mod versioned;
 mod view;
@@ -113,6 +114,9 @@ fn with_invariants<L: LogInvariants, H: Record<L>>(
     let clients = Client::all(scenario, workload, &prefix.sessions)?;
     let batcher = scenario.batches.then(|| Batcher::new(scenario));
     let mut in_flight = operator::requests(scenario);
+    if scenario.stranger {
+        in_flight.push(stranger::request(scenario, workload, &prefix.sessions)?);
+    }
     if scenario.late_messages {
         in_flight.extend(prefix.late_messages(scenario));
     }
@@ -140,6 +144,7 @@ fn with_invariants<L: LogInvariants, H: Record<L>>(
     check = liveness::describe_goals(check, scenario);
     check = safety::add_invariants(check, scenario, prefix.last);
     check = reads::add_invariant(check, scenario);
+    check = stranger::add_properties(check, scenario);
     check = L::add_invariants(check);
     Ok((assertions.add_to(check, H::violations), prefix.last))
 }

@@ -271,7 +271,10 @@ fn expected_sessions<M: Machine>(server: &View<'_, M>) -> Vec<Session> {
                 origin: Some(origin),
                 ..
             } => {
-                if let Some(session) = open.iter_mut().find(|it| it.id == origin.session) {
+                let mut all = open.iter_mut();
+                if let Some(session) =
+                    all.find(|it| (it.id, it.client) == (origin.session, origin.client))
+                {
                     session.used = position.index;
                 }
             }

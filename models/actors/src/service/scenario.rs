@@ -79,6 +79,12 @@ pub struct Scenario {
     pub absent: Option<u8>,
     /// Whether each message has at most one entry.
     pub single_entries: bool,
+    /// Whether a server writes its commit index to disk at each commit.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub stored_commits: bool,
+    /// Whether a stranger sends a command in the first client's session.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub stranger: bool,
     /// Whether the clients' requests reach the servers in pairs.
     pub batches: bool,
     /// Whether the messages that have led to the initial state are still in flight.
@@ -138,6 +144,8 @@ pub enum ScenarioError {
     NoQuery,
     #[error("`batches` needs at least two clients with equal scripts, so that requests pair up")]
     Unpaired,
+    #[error("a stranger needs a client whose session it can use")]
+    NoSession,
     #[error("a walk needs 3 to 9 servers, not {0}")]
     ServersOfWalk(u8),
     #[error("server {0} is absent, so the first voters have no majority")]
@@ -178,6 +186,8 @@ impl Scenario {
             then_voters: Vec::new(),
             absent: None,
             single_entries: false,
+            stored_commits: false,
+            stranger: false,
             batches: false,
             late_messages: false,
             lost_writes: None,
@@ -433,6 +443,9 @@ impl Scenario {
         };
         if self.single_entries {
             limits.message_bytes_max = ENTRY_BYTES;
+        }
+        if self.stored_commits {
+            limits.unmarked_max = 1;
         }
         if let Some(conditions) = &self.walk {
             conditions.restrict(&mut limits);
