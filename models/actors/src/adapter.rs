@@ -398,12 +398,9 @@ impl<P: Protocol + Clone> Outside<P> for Commands<'_, P> {
             return;
         }
         let step = Step::new(self.node.me, &*self.before, input, effects, after);
-        for (name, holds) in self.node.assertions.iter() {
-            if !holds(&step) {
-                let report = Message::Violation(Violation(name));
-                self.out.send(client(&self.node.protocol), report);
-            }
-        }
+        let client = client(&self.node.protocol);
+        let report = |it| self.out.send(client, Message::Violation(it));
+        self.node.assertions.observe_step(&step, report);
         // Only a report of durability leads to a further call, and copying a state takes long.
         let asks = |effect: &Effect<P>| matches!(effect, Effect::ReportDurable(_));
         if matches!(input, Input::Durable(_)) || effects.iter().any(asks) {

@@ -16,7 +16,7 @@ use std::panic::RefUnwindSafe;
 use std::sync::Arc;
 
 use derive_where::derive_where;
-use quorate::protocol::{Effect, Input, ProcessId, Protocol};
+use quorate::protocol::{Effect, HoldBack, Input, ProcessId, Protocol};
 use quorate_checker::{CheckableActor, ModelCheck};
 use stateright::actor::ActorModel;
 
@@ -26,6 +26,9 @@ pub mod leaders;
 
 /// The reason that ends the run of a violated assertion.
 pub(crate) const REASON: &str = "The last step violates this assertion.";
+
+/// The name of the witness that `--together` adds.
+const TOGETHER: &str = "the features take effect in one run";
 
 /// One call of [`Protocol::step`].
 #[derive_where(Debug)]
@@ -89,9 +92,22 @@ impl<'a, P: Protocol> Step<'a, P> {
 /// A condition on a step.
 pub type Holds<P> = Arc<dyn Fn(&Step<'_, P>) -> bool + RefUnwindSafe + Send + Sync>;
 
+/// A named event, by which a run shows that a feature has taken effect.
+#[derive_where(Clone)]
+pub(crate) enum Occurrence<P: Protocol> {
+    /// A step satisfies this condition.
+    Step(&'static str, fn(&Step<'_, P>) -> bool),
+    /// A step leaves unsynced records that satisfy this condition.
+    Queue(&'static str, fn(&HoldBack<P>) -> bool),
+}
+
 /// The named assertions of a model.
 #[derive_where(Clone, Default)]
-pub struct Assertions<P: Protocol>(Vec<(&'static str, Holds<P>)>);
+pub struct Assertions<P: Protocol> {
+    all: Vec<(&'static str, Holds<P>)>,
+    /// A witness demands one run with all of these.
+    pub(crate) demanded: Vec<Occurrence<P>>,
+}
 
 impl<P: Protocol> Assertions<P> {
     /// An empty list.
@@ -106,22 +122,48 @@ impl<P: Protocol> Assertions<P> {
         name: &'static str,
         holds: impl Fn(&Step<'_, P>) -> bool + RefUnwindSafe + Send + Sync + 'static,
     ) -> Self {
-        self.0.push((name, Arc::new(holds)));
+        self.all.push((name, Arc::new(holds)));
         self
     }
 
     /// Each assertion with its name.
     pub fn iter(&self) -> impl Iterator<Item = (&'static str, &Holds<P>)> {
-        self.0.iter().map(|(name, holds)| (*name, holds))
+        self.all.iter().map(|(name, holds)| (*name, holds))
     }
 
-    /// Whether there is no assertion.
-    pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+    pub(crate) fn is_empty(&self) -> bool {
+        self.all.is_empty() && self.demanded.is_empty()
+    }
+
+    /// Calls `report` for each assertion that `step` violates, and each demanded event that it has.
+    pub(crate) fn observe_step(&self, step: &Step<'_, P>, mut report: impl FnMut(Violation)) {
+        for (name, holds) in self.iter() {
+            if !holds(step) {
+                report(Violation::Violated(name));
+            }
+        }
+        for occurrence in &self.demanded {
+            if let Occurrence::Step(name, occurs) = occurrence
+                && occurs(step)
+            {
+                report(Violation::Occurred(name));
+            }
+        }
+    }
+
+    /// The same for the records that a step leaves unsynced.
+    pub(crate) fn observe_queue(&self, queue: &HoldBack<P>, mut report: impl FnMut(Violation)) {
+        for occurrence in &self.demanded {
+            if let Occurrence::Queue(name, occurs) = occurrence
+                && occurs(queue)
+            {
+                report(Violation::Occurred(name));
+            }
+        }
     }
 
     pub(crate) fn only(mut self, wanted: &str) -> Self {
-        self.0.retain(|(name, _)| *name == wanted);
+        self.all.retain(|(name, _)| *name == wanted);
         self
     }
 
@@ -146,11 +188,22 @@ impl<P: Protocol> Assertions<P> {
         for (name, _) in self.iter() {
             check = check
                 .invariant(name, |it| {
-                    it.history(move |history| !violations(history).contains(&Violation(name)))
+                    it.history(move |history| {
+                        !violations(history).contains(&Violation::Violated(name))
+                    })
                 })
                 .describe_violation(name, |_| vec![REASON.to_owned()]);
         }
-        check
+        if self.demanded.is_empty() {
+            return check;
+        }
+        let mut events = Violations::new();
+        for Occurrence::Step(name, _) | Occurrence::Queue(name, _) in &self.demanded {
+            events.insert(Violation::Occurred(name));
+        }
+        check.witness(TOGETHER, |it| {
+            it.history(move |history| violations(history).is_superset(&events))
+        })
     }
 }
 
@@ -162,13 +215,22 @@ impl<P: Protocol> Debug for Assertions<P> {
     }
 }
 
-/// A node's report that its step has violated the assertion of this name.
+/// A node's report to the history about its step.
 #[derive(Clone, Copy, Eq, Hash, Ord, PartialEq, PartialOrd)]
-pub struct Violation(pub(crate) &'static str);
+#[non_exhaustive]
+pub enum Violation {
+    /// The step has violated the assertion of this name.
+    Violated(&'static str),
+    /// The step has this event, which a witness demands.
+    Occurred(&'static str),
+}
 
 impl Debug for Violation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "a violation of “{}”", self.0)
+        match self {
+            Self::Violated(name) => write!(f, "a violation of “{name}”"),
+            Self::Occurred(name) => write!(f, "the event “{name}”"),
+        }
     }
 }
 

@@ -63,6 +63,7 @@ pub mod assertions;
 #[doc(hidden)]
 pub mod command;
 pub mod faults;
+mod features;
 pub mod guard;
 pub mod multi_paxos;
 pub mod mutants;

@@ -15,6 +15,7 @@ use quorate_checker::{SampleReport, Sampling};
 use serde_json::{Value, json};
 
 use crate::faults::{Disks, Faults, LostWrites};
+use crate::features;
 use crate::mutants::{self, Code, Mutant, delays};
 use crate::sampling::{has_leader, sample};
 use crate::settings::LogSettings;
@@ -25,6 +26,7 @@ mod disks;
 mod lines;
 mod own_rules;
 mod pace;
+mod pairs;
 mod rows;
 mod scenarios;
 pub mod summary;
@@ -67,6 +69,9 @@ pub struct Flags<S: Args, C: Args = NoScenarios> {
     /// Plant a bug from `cargo actors mutants`, by default at a size that detects the bug
     #[arg(long, value_name = "NAME")]
     mutant: Option<String>,
+    /// Demand one run in which all these features take effect, such as reads,snapshots
+    #[arg(long, value_name = "FEATURES", value_delimiter = ',')]
+    together: Vec<String>,
     #[arg(skip)]
     rules: Option<OwnRules>,
 }
@@ -324,6 +329,9 @@ impl Model {
                 if size.transactions > 1 {
                     words += &format!(", {} transactions", size.transactions);
                 }
+                if size.later_transaction {
+                    words += ", 1 more transaction after a restart";
+                }
                 if size.cooperative {
                     words += ", cooperative termination";
                 }
@@ -491,6 +499,15 @@ impl Model {
         {
             return Err(UsageError("--quorums exceeds --acceptors".to_owned()));
         }
+        if let Self::TwoPhaseCommit(Flags { size, .. }) = self
+            && size.later_transaction
+            && size.restarts == 0
+        {
+            return Err(UsageError("--later-transaction needs a restart".to_owned()));
+        }
+        if self.is_log() && self.scenario().is_none() && !self.together().is_empty() {
+            return Err(UsageError("--together needs --scenario".to_owned()));
+        }
         let name = self.mutant()?.map(|it| it.mutant);
         let chosen = mutants
             .into_iter()
@@ -526,14 +543,16 @@ impl Model {
             };
         }
         Ok(match self {
-            Self::TwoPhaseCommit(flags) => Box::new(two_phase_commit::check(
-                flags.size,
-                self.code(mutants::two_phase_commit(), delays::two_phase_commit())?,
-            )),
-            Self::Paxos(flags) => Box::new(paxos::check(
-                flags.size,
-                self.code(mutants::paxos(), delays::paxos())?,
-            )),
+            Self::TwoPhaseCommit(flags) => {
+                let code = self.code(mutants::two_phase_commit(), delays::two_phase_commit())?;
+                let code = self.demand_features(code, &features::two_phase_commit::all())?;
+                Box::new(two_phase_commit::check(flags.size, code))
+            }
+            Self::Paxos(flags) => {
+                let code = self.code(mutants::paxos(), delays::paxos())?;
+                let code = self.demand_features(code, &features::paxos::all())?;
+                Box::new(paxos::check(flags.size, code))
+            }
             Self::Raft(flags) => Box::new(raft::check(
                 flags.size,
                 self.code(mutants::raft(), delays::raft())?,
@@ -551,6 +570,7 @@ impl Model {
     ///
     /// If `--mutant` names an unknown mutant, or a setting is invalid.
     pub fn sample(&self, settings: &Sampling, sync: Duration) -> Result<SampleReport, UsageError> {
+        self.refuse_features()?;
         if let Some((_, scenario)) = self.scenario() {
             if !sync.is_zero() {
                 return Err(UsageError(
@@ -629,6 +649,7 @@ impl Model {
     ) -> Result<Cluster, String> {
         let text = |error: UsageError| error.0;
         self.refuse_scenario().map_err(text)?;
+        self.refuse_features().map_err(text)?;
         match self {
             Self::TwoPhaseCommit(flags) => {
                 let model = two_phase_commit::model(

@@ -88,10 +88,13 @@ pub fn model(
             requests.extend(processes.map(|id| (id, Request::Abort(transaction))));
         }
     }
-    let admits = match size.transactions {
-        1 => admits::<1>,
-        2 => admits::<2>,
-        _ => admits::<3>,
+    let admits = match (size.transactions, size.later_transaction) {
+        (1, false) => admits::<1, 0>,
+        (2, false) => admits::<2, 0>,
+        (_, false) => admits::<3, 0>,
+        (1, true) => admits::<1, 1>,
+        (2, true) => admits::<2, 1>,
+        (_, true) => admits::<3, 1>,
     };
     let nodes = code.planted(Node::all(&protocol, admits, size.settings.timeouts()));
     let network = Network::new_unordered_duplicating(envelopes(&nodes, requests.into_iter()));
@@ -205,12 +208,19 @@ pub struct History {
     voted_no_early: BTreeSet<(TransactionId, Id)>,
     /// The transactions that a process has refused as finished before any had decided them.
     refused_early: BTreeSet<(TransactionId, Id)>,
+    /// Whether a restarted coordinator has begun a transaction. That retires those of its earlier
+    /// run, which the restart has aborted without an output.
+    has_new_epoch: bool,
     violations: Violations,
 }
 
 impl History {
     fn is_decided(&self, transaction: TransactionId) -> bool {
         self.decided.iter().any(|it| it.0 == transaction)
+    }
+
+    fn is_outdated(&self, transaction: TransactionId) -> bool {
+        self.has_new_epoch && transaction.epoch == FIRST_EPOCH
     }
 
     fn has_aborted(&self, transaction: TransactionId, process: Id) -> bool {
@@ -227,12 +237,18 @@ impl History {
     }
 }
 
-/// The ids that the coordinator assigns until its first restart.
-fn transactions(size: Size) -> impl Iterator<Item = TransactionId> {
-    (1..=size.transactions.into()).map(|number| TransactionId {
-        epoch: FIRST_EPOCH,
-        number,
-    })
+/// The ids that the coordinator assigns.
+fn transactions(size: Size) -> Vec<TransactionId> {
+    let mut ids = Vec::new();
+    for number in 1..=size.transactions.into() {
+        let epoch = FIRST_EPOCH;
+        ids.push(TransactionId { epoch, number });
+    }
+    if size.later_transaction {
+        let epoch = FIRST_EPOCH + 1;
+        ids.push(TransactionId { epoch, number: 1 });
+    }
+    ids
 }
 
 fn record(
@@ -249,7 +265,7 @@ fn record(
             next.decided.insert((*transaction, envelope.src, *decision))
         }
         Message::Output(Output::Refused(transaction, Refusal::Finished))
-            if !history.is_decided(*transaction) =>
+            if !history.is_decided(*transaction) && !history.is_outdated(*transaction) =>
         {
             next.refused_early.insert((*transaction, envelope.src))
         }
@@ -259,16 +275,24 @@ fn record(
         }) if !history.has_aborted(*transaction, envelope.src) => {
             next.voted_no_early.insert((*transaction, envelope.src))
         }
+        Message::Output(Output::Begun(transaction)) if transaction.epoch > FIRST_EPOCH => {
+            next.has_new_epoch = true;
+            true
+        }
         Message::Violation(violation) => next.violations.insert(*violation),
         _ => return None,
     };
     Some(next)
 }
 
-/// The coordinator begins at most `COUNT` transactions, however often the request arrives.
-fn admits<const COUNT: u64>(state: &State, request: &Request) -> bool {
+/// The coordinator begins at most `FIRST` transactions before its first restart, and `LATER` before
+/// its second, however often the request arrives.
+fn admits<const FIRST: u64, const LATER: u64>(state: &State, request: &Request) -> bool {
     match (state, request) {
-        (State::Coordinator(it), Request::Begin) => it.epoch == FIRST_EPOCH && it.begun < COUNT,
+        (State::Coordinator(it), Request::Begin) => {
+            it.epoch == FIRST_EPOCH && it.begun < FIRST
+                || it.epoch == FIRST_EPOCH + 1 && it.begun < LATER
+        }
         _ => true,
     }
 }
@@ -323,7 +347,7 @@ fn has_forgotten(state: &State) -> bool {
 fn all_commit(size: Size, history: &History) -> bool {
     let processes = 1 + usize::from(size.participants);
     let commits = history.transactions_with(Decision::Commit);
-    commits.count() == processes * usize::from(size.transactions)
+    commits.count() == processes * transactions(size).len()
 }
 
 fn aborts_despite_votes(size: Size, history: &History) -> bool {

@@ -7,7 +7,7 @@ use quorate::protocol::{Input, Protocol, RecordOf};
 use quorate::timing::{Durations, Timeouts};
 
 use super::Node;
-use crate::assertions::Assertions;
+use crate::assertions::{Assertions, Occurrence};
 
 /// The changes that a step makes to timers, in order. `Some(durations)` sets a timer, and `None`
 /// cancels it.
@@ -101,6 +101,8 @@ pub struct Code<P: Protocol, R: ?Sized + 'static> {
     pub rules: &'static R,
     pub(crate) bug: Bug<P>,
     pub(crate) asserted: Asserted,
+    /// The events of which the check demands a witness.
+    pub(crate) demanded: Vec<Occurrence<P>>,
     /// The methods of `Rules` that a mutant overrides.
     pub(crate) overridden: &'static [&'static str],
 }
@@ -113,17 +115,20 @@ impl<P: Protocol, R: ?Sized> Code<P, R> {
             rules,
             bug: Bug::none(),
             asserted: Asserted::Nothing,
+            demanded: Vec::new(),
             overridden: &[],
         }
     }
 
     /// Those of a model's assertions that apply to this code.
     pub fn select(&self, all: Assertions<P>) -> Assertions<P> {
-        match self.asserted {
+        let mut selected = match self.asserted {
             Asserted::All => all,
             Asserted::Only(name) => all.only(name),
             Asserted::Nothing => Assertions::new(),
-        }
+        };
+        selected.demanded.clone_from(&self.demanded);
+        selected
     }
 
     /// The names of the methods of `Rules` that a mutant overrides.

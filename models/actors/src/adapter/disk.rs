@@ -15,7 +15,7 @@ use serde::Serialize;
 use stateright::actor::{Actor, ActorModelAction, Command, Out};
 
 use super::code::Stepped;
-use super::{MessageOf, Node};
+use super::{Message, MessageOf, Node};
 
 const SYNC: &str = "sync";
 
@@ -160,11 +160,18 @@ fn schedule_sync<P: Protocol + Clone>(
     state: &mut Cow<'_, P::State>,
     out: &mut Out<Node<P>>,
 ) {
-    if lost == LostWrites::Lazy && !out.iter().any(|it| matches!(it, Command::Send(..))) {
+    let has_sent = out.iter().any(|command| match command {
+        Command::Send(_, message) => !matches!(message, Message::Violation(_)),
+        _ => false,
+    });
+    if lost == LostWrites::Lazy && !has_sent {
         while disk.hold_back.pending().any(|it| it.forced) {
             disk.step(node, state, (None, 1), true, out);
         }
     }
+    let client = super::client(&node.protocol);
+    let report = |it| out.send(client, Message::Violation(it));
+    node.assertions.observe_queue(&disk.hold_back, report);
     match disk.hold_back.is_empty() {
         true if out.iter().any(|it| matches!(it, Command::Save(_))) => out.remove_random(SYNC),
         true => {}

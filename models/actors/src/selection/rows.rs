@@ -15,6 +15,8 @@ pub struct Row {
     pub flags: &'static str,
     /// How the model is checked.
     pub method: Method,
+    /// The two features of a generated check.
+    pub features: Option<[&'static str; 2]>,
     /// The approximate processor time, by which the default run orders and limits its checks.
     pub(super) seconds: f32,
 }
@@ -50,6 +52,7 @@ impl Row {
             model,
             flags,
             method,
+            features: None,
             seconds,
         }
     }
@@ -117,7 +120,9 @@ impl Row {
             sizes::SMALL_PHASE_1,
             sizes::SMALL_PHASE_2,
         ];
-        !late.contains(&self.flags)
+        let is_small_paxos =
+            self.model == "paxos" && self.flags.contains("--acceptors=2 --quorums");
+        !late.contains(&self.flags) && !is_small_paxos
     }
 
     /// The model at this row's size.
@@ -149,7 +154,10 @@ impl Row {
 
     /// The arguments of `cargo actors` that perform this check. They need no quotes in a shell.
     pub fn command(&self) -> String {
-        let (model, flags) = (self.model, self.flags_with_disks());
+        let (model, mut flags) = (self.model, self.flags_with_disks());
+        if let Some([one, other]) = self.features {
+            flags += &format!(" --together={one},{other}");
+        }
         let early = if self.has_early_safety() {
             "--early-safety"
         } else {

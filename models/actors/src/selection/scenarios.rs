@@ -8,6 +8,7 @@ use quorate_checker::entry::UsageError;
 use quorate_checker::{SampleReport, Sampling};
 
 use super::{Model, counted};
+use crate::features;
 use crate::mutants::{Code, Mutant, scenarios};
 use crate::service::{self, LogInvariants, Name, Scenario, Versioned, Workload};
 use crate::settings::LogSettings;
@@ -222,8 +223,9 @@ impl Model {
         Code<L, L::Rules>: Default,
     {
         let workload = Workload::new((1..=u8::MAX).collect(), vec![()]);
-        service::check(scenario, &workload, &self.code(mutants, Vec::new())?)
-            .map_err(|error| UsageError(error.to_string()))
+        let code = self.code(mutants, Vec::new())?;
+        let code = self.demand_features(code, &features::logs::all())?;
+        service::check(scenario, &workload, &code).map_err(|error| UsageError(error.to_string()))
     }
 
     pub(super) fn sample_service(

@@ -129,6 +129,7 @@ impl Row {
                 others.insert(place, *row);
             }
         }
+        others.extend(Self::pairs());
         [&FIRST[..], &others].concat()
     }
 

@@ -71,6 +71,7 @@ pub(crate) use logs::Log;
 pub(crate) use machine::{Replicated, Tagged};
 pub(crate) use state::{Message, State, Timer};
 pub(crate) use versioned::Versioned;
+pub(crate) use view::View;
 pub(crate) use walks::{OPERATIONS, for_walks};
 
 use batcher::Batcher;

@@ -253,7 +253,7 @@ impl Scenario {
         for (setting, named, last) in [
             ("owners", self.owners.as_slice(), all),
             ("compacting", self.compacting.as_slice(), all),
-            ("transfer-to", self.transfer_to.as_slice(), self.servers),
+            ("transfer-to", self.transfer_to.as_slice(), all),
             (
                 "next-voters",
                 self.next_voters.as_slice(),

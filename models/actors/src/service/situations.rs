@@ -192,7 +192,8 @@ fn snapshots<L: Log>(mut check: Check<L>, scenario: &Scenario, prefix: Index) ->
             Box::new(has_installed),
         );
     }
-    if entries > 1 {
+    // A batch can be committed at once.
+    if entries > 1 && !scenario.batches {
         let name = "a server commits before it compacts";
         check = some_server(check, name, Box::new(commits_before_compacting));
     }

@@ -18,6 +18,10 @@ pub struct Size {
     /// Transactions, which may overlap
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=3))]
     pub transactions: u8,
+    /// Let the coordinator begin one more transaction after its first restart
+    #[arg(long)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub later_transaction: bool,
     /// Let a participant in doubt ask its peers too
     #[arg(long)]
     pub cooperative: bool,

@@ -11,6 +11,7 @@ pub(super) fn with_hints(check: Phased, size: Size) -> Phased {
     check.interchangeable_by(1..=usize::from(size.participants), |it| {
         renamed(it).history(|history, to| {
             let mut renamed = History {
+                has_new_epoch: history.has_new_epoch,
                 violations: history.violations.clone(),
                 ..History::default()
             };
