@@ -199,6 +199,13 @@ impl Model {
         ]
     }
 
+    /// The model with this name on the command line, at its default size.
+    fn named(command: &str) -> Self {
+        let mut all = Self::all().into_iter();
+        let model = all.find(|it| it.names().command == command);
+        model.expect("there is such a model")
+    }
+
     /// The actor models that `cargo catalogue` checks, each with its command-line flags. The flags for
     /// Multi-Paxos and Raft select cheaper checks than the default, because `cargo catalogue` also
     /// checks both protocols with the models in `catalogue/src`.

@@ -127,9 +127,7 @@ impl Row {
 
     /// The model at this row's size.
     pub fn sized_model(&self) -> Model {
-        let mut all = Model::all().into_iter();
-        let model = all.find(|it| it.names().command == self.model);
-        let model = model.expect("the row names a model").at(self.flags);
+        let model = Model::named(self.model).at(self.flags);
         let model = model.with_early_safety(self.has_early_safety());
         match self.loses_writes() {
             true => model.losing_writes(),

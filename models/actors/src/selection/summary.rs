@@ -3,11 +3,16 @@
 //! A sentence may sum up several checks, but it claims only what one of them shows as a whole. It
 //! names only the properties that a planted bug violates at that size.
 
+use std::sync::LazyLock;
+
+use itertools::Itertools;
+
+use super::Model;
 use super::rows::{Method, Row};
 use crate::sizes::{self, scenarios};
 
 /// A heading with its lines.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Section {
     /// The subject, which is printed in bold.
@@ -45,8 +50,7 @@ pub const ASSUMPTIONS: &str = "Each ✓ is an exhaustive search, by our own chec
     worst cases from then on.";
 
 /// What the checks of [`FURTHER`] cover.
-pub const TOPICS: &str =
-    "They add reads, snapshots, disk faults, membership changes and Raft's extensions.";
+pub const TOPICS: &str = "They add reads, snapshots, disk faults, membership changes, Raft's extensions and all pairs of features.";
 
 const fn search(model: &'static str, flags: &'static str, seconds: f32) -> Row {
     Row::new(model, flags, Method::Search, seconds)
@@ -123,13 +127,12 @@ impl Row {
     /// follow from the cheapest, so that a bug shows early.
     pub fn default_run() -> Vec<Self> {
         let mut others = Vec::new();
-        for line in SECTIONS.iter().chain(FURTHER).flat_map(|it| it.lines) {
+        for line in SECTIONS.iter().chain(&*FURTHER).flat_map(|it| it.lines) {
             for row in line.rows.iter().filter(|it| !FIRST.contains(it)) {
                 let place = others.partition_point(|it: &Self| it.rank() <= row.rank());
                 others.insert(place, *row);
             }
         }
-        others.extend(Self::pairs());
         [&FIRST[..], &others].concat()
     }
 
@@ -265,7 +268,31 @@ pub const SECTIONS: &[Section] = &[
 ];
 
 /// The other checks, which the summary only counts. `--verbose` prints these sentences.
-pub const FURTHER: &[Section] = &[
+pub static FURTHER: LazyLock<Vec<Section>> = LazyLock::new(|| [WRITTEN, &[pairs()]].concat());
+
+/// One sentence for each protocol's generated checks.
+fn pairs() -> Section {
+    let mut lines = Vec::new();
+    for rows in Row::pairs().chunk_by(|one, next| one.model == next.model) {
+        let heading = Model::named(rows[0].model).names().heading;
+        let features = rows.iter().flat_map(|row| row.features).flatten();
+        let features = features.unique().join(", ");
+        let text = format!("{heading} passes with {} pairs of: {features}.", rows.len());
+        lines.push(Line {
+            mark: '✓',
+            text: text.leak(),
+            rows,
+        });
+    }
+    Section {
+        name: "Pairs of features",
+        size: ", each at the least size at which one run has both",
+        lines: lines.leak(),
+    }
+}
+
+/// The further checks that need more than two features, or more processes than their pair has.
+const WRITTEN: &[Section] = &[
     Section {
         name: "Raft and Multi-Paxos",
         size: " as real nodes run them, with 3 servers and 1 or 2 clients",

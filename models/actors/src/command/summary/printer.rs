@@ -131,7 +131,11 @@ impl<'a> Printer<'a> {
 
     fn print_summary_so_far(&mut self) {
         let mut lines = Vec::new();
-        let further = if self.search.verbose { FURTHER } else { &[] };
+        let further = if self.search.verbose {
+            &FURTHER[..]
+        } else {
+            &[]
+        };
         for section in SECTIONS.iter().chain(further) {
             lines.extend(section.lines.iter().enumerate().map(|it| (section, it)));
         }
