@@ -203,7 +203,7 @@ pub const EXHIBITS: &[Exhibit] = &{
             .seen_in(&[("luohaha/MyPaxos", 18)]),
         of_multi_paxos("accept-keeps-promise", Safety, Unsaid)
             .seen_in(&[("scylladb/scylladb", 6139)]),
-        of_multi_paxos("rejoins-wiped", Safety, Test)
+        of_multi_paxos("rolls-back-its-disk", Safety, Test)
             .seen_in(&[("palantir/atlasdb", 1504), ("palantir/atlasdb", 1508)]),
     ]
 };

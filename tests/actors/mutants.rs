@@ -5,15 +5,6 @@ use std::collections::BTreeSet;
 use itertools::Itertools;
 use quorate_actors::selection::Model;
 
-/// The protocols that have a rule without a mutant.
-const EXCEPTIONS: &[&str] = &[
-    // -
-    // -
-    "raft",
-    // -
-    "multi-paxos",
-];
-
 /// The names of the methods of the trait `Rules` in this source file.
 fn rules(source: &str) -> BTreeSet<&str> {
     let (_, rest) = source.split_once("pub trait Rules").unwrap();
@@ -32,9 +23,7 @@ fn each_method_of_rules_has_a_mutant() {
     ];
     for (model, source) in Model::all().iter().zip(sources) {
         let name = model.names().command;
-        if !EXCEPTIONS.contains(&name) {
-            assert_eq!(model.overridden_rules(), rules(source), "{name}");
-        }
+        assert_eq!(model.overridden_rules(), rules(source), "{name}");
     }
 }
 

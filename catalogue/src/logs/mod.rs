@@ -13,7 +13,6 @@ use quorate::replicated_log::{
 use quorate::{multi_paxos, raft};
 use quorate_system::Process;
 
-pub(crate) mod check_quorum;
 pub(crate) mod features;
 pub(crate) mod goals;
 pub(crate) mod queues;
@@ -59,7 +58,6 @@ pub(crate) struct Leading<'a, M: StateMachine> {
     pub progress: &'a PerProcess<Progress<M>>,
     pub reads: &'a VecDeque<PendingReads<M>>,
     pub heard: ProcessSet,
-    pub unanswered: u16,
     pub transfer: Option<Transfer>,
 }
 
@@ -118,7 +116,6 @@ impl<M: StateMachine> LogState<M> for raft::State<M> {
                     progress: &it.progress,
                     reads: &it.reads,
                     heard: it.heard,
-                    unanswered: it.unanswered,
                     transfer: it.transfer,
                 }),
                 _ => None,
@@ -154,7 +151,6 @@ impl<M: StateMachine> LogState<M> for multi_paxos::State<M> {
                     progress: &it.progress,
                     reads: &it.reads,
                     heard: it.heard,
-                    unanswered: it.unanswered,
                     transfer: it.transfer,
                 }),
                 _ => None,

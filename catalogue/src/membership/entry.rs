@@ -92,7 +92,7 @@ impl Described for MembershipEntry {
 
 /// Builds the model from valid parameters, with the bug `mutant` if one is given.
 fn build(parameters: Parameters, mutant: Option<&str>) -> Box<dyn AnyModel> {
-    let bug = mutant.map(|name| find(name, MUTANTS).bug);
+    let bug = mutant.map(|name| find(name, &MUTANTS).bug);
     in_system(move || {
         let mut checked = model(&parameters, bug);
         parameters

@@ -6,6 +6,7 @@ use std::num::NonZeroU16;
 
 use quorate::raft::{Extensions, Limits, Published, Raft, Register, Rules, WithMembers};
 use quorate_actors::raft::assertions;
+use quorate_actors::service::membership;
 use quorate_checker::Claimed;
 use quorate_system::mutant::Mutated;
 use quorate_system::{System, SystemState};
@@ -88,11 +89,18 @@ pub fn model(parameters: &Parameters, bug: Option<Bug>) -> Claimed<Model> {
         properties,
         fairness: liveness::fairness(parameters),
     };
-    let all = assertions(
+    let mut all = assertions(
         parameters.voters.0,
         extensions(parameters),
         limits(parameters),
     );
+    all = membership::add_assertions(all, parameters.voters.0);
+    if parameters.minimum_timeout {
+        all = all.assert(
+            membership::MINIMUM_RESTARTS,
+            membership::restarts_minimum_timeout,
+        );
+    }
     crate::assertions::add(&mut checked, &all);
     if let Some(state) = start::prepared(&checked.model) {
         checked.model.begin_at(state);

@@ -2,20 +2,19 @@
 //! of joint consensus. Reachability properties check that the intended scenarios occur.
 
 use itertools::Itertools;
-use quorate::protocol::{Effect, ProcessSet};
+use quorate::protocol::ProcessSet;
 use quorate::raft::{
-    Entry, Index, Log, Membership, Message, OrMembership, Purpose, Role, Stage, State, Term, Timer,
+    Entry, Index, Log, Membership, OrMembership, Purpose, Role, Stage, State, Term, Timer,
 };
 use quorate_checker::{Condition, Property};
 use quorate_system::scoped::{self, All, Any, without_network};
-use quorate_system::{Action, Envelope, Process, Timers};
+use quorate_system::{Action, Process, Timers};
 
 use super::application::{View, has_majorities};
 use super::parameters::{Parameters, Start};
 use super::{Machine, Model, ModelState, MutatedRaft};
-use crate::mutant::sent_message;
 use crate::presentation::properties;
-use crate::raft::predicates::{self, both, entries, leading, log};
+use crate::raft::predicates::{self, both, entries, log};
 use crate::raft::properties as raft;
 use crate::register::History;
 
@@ -24,13 +23,6 @@ properties! {
     pub(super) CAN_ELECT = "servers that have the majorities they need can elect one of them",
         title "Any surviving quorum has a server that can win an election";
     pub(super) TWO_MAJORITIES = "both majorities store a committed joint entry";
-    pub(super) THROUGH_JOINT = "the voters change only through a joint entry";
-    pub(super) HAS_VOTERS = "no change removes the last voter";
-    pub(super) NEW_IDS = "no change adds an id that was used before";
-    pub(super) HAS_RESPONDED = "a leader promotes only learners that have responded";
-    pub(super) RETIRES = "a server that knows of its committed removal only follows";
-    pub(super) UNDISTURBED = "a removed candidate does not affect a server that has a leader";
-    pub(super) MINIMUM_RESTARTS = "each message of the leader restarts the minimum timeout";
     COMPLETES = "a change completes";
     TAKEN_OVER = "a new leader continues a change";
     TRUNCATED = "a configuration entry is truncated";
@@ -45,7 +37,6 @@ type Server = Process<MutatedRaft>;
 
 pub(super) fn properties(parameters: &Parameters) -> Vec<Property<Model>> {
     let mut conditions = figure_3();
-    conditions.extend(joint_consensus(parameters));
     conditions.extend(of_features(parameters));
     conditions.extend(reachable(parameters));
     let holds = |(name, condition)| Property::holds(name, condition);
@@ -96,79 +87,6 @@ fn figure_3() -> Conditions {
     ]
 }
 
-fn joint_consensus(parameters: &Parameters) -> Conditions {
-    let first = parameters.first();
-    let successive = |holds: fn(Membership, Membership) -> bool| {
-        scoped::processes(All, move |server: &Server| {
-            let log = log(server);
-            let first = (log.before().index == 0).then_some(first);
-            let all = first.into_iter().chain(memberships(log).map(|(.., it)| it));
-            all.tuple_windows()
-                .all(|(earlier, later)| holds(earlier, later))
-        })
-    };
-    let retires = move |server: &Server| {
-        server.state().is_none_or(|state| {
-            let members = state.members(first.voters);
-            let is_removed = members.is_committed && !members.latest.servers().contains(server.id);
-            !is_removed || matches!(state.role, Role::Follower(_))
-        })
-    };
-    let undisturbed = move |envelope: &Envelope<_>,
-                            receiver: &State<Machine>,
-                            effects: &[Effect<MutatedRaft>]| {
-        let is_campaign = matches!(
-            envelope.message,
-            Message::RequestVote { .. } | Message::RequestPreVote { .. }
-        );
-        let is_member = receiver
-            .members(first.voters)
-            .latest
-            .servers()
-            .contains(envelope.from);
-        let is_rejection = |effect: &_| {
-            matches!(
-                sent_message(effect),
-                Some(
-                    Message::Vote { granted: false, .. } | Message::PreVote { granted: false, .. }
-                )
-            )
-        };
-        !is_campaign
-            || is_member
-            || receiver.leader(envelope.to).is_none()
-            || effects.iter().all(is_rejection)
-    };
-    let mut conditions = vec![
-        (
-            THROUGH_JOINT,
-            successive(|earlier, later| match earlier.stage {
-                Stage::Joint => later.stage == Stage::Stable && later.voters == earlier.next,
-                _ => later.voters == earlier.voters,
-            }),
-        ),
-        (HAS_VOTERS, successive(|_, later| !later.next.is_empty())),
-        (
-            NEW_IDS,
-            successive(|earlier, later| {
-                let added = later.servers().without(earlier.servers());
-                added.both(earlier.used).is_empty() && earlier.used.either(added) == later.used
-            }),
-        ),
-        (
-            HAS_RESPONDED,
-            scoped::processes(All, promoted_learners_have_responded),
-        ),
-        (RETIRES, scoped::processes(All, retires)),
-    ];
-    // In each state, this property simulates the delivery of every message in flight. That is too
-    // slow unless the model discards obsolete messages (`forgets_spent`).
-    if parameters.forgets_spent {
-        conditions.push((UNDISTURBED, scoped::deliveries(All, undisturbed)));
-    }
-    conditions
-}
-
 fn of_features(parameters: &Parameters) -> Conditions {
     let mut conditions = Conditions::new();
     if parameters.reads > 0 {
@@ -183,12 +101,6 @@ fn of_features(parameters: &Parameters) -> Conditions {
                 .is_none_or(|it| it.applied.machine.machine.0.iter().all_unique())
         };
         conditions.push((raft::APPLIED_ONCE, scoped::processes(All, once)));
-    }
-    if parameters.minimum_timeout && parameters.forgets_spent {
-        conditions.push((
-            MINIMUM_RESTARTS,
-            scoped::deliveries(All, restarts_minimum_timeout),
-        ));
     }
     conditions
 }
@@ -300,9 +212,7 @@ fn reachable(parameters: &Parameters) -> Conditions {
 }
 
 /// The configuration entries of a log.
-pub(super) fn memberships(
-    log: &Log<OrMembership<u8>>,
-) -> impl Iterator<Item = (Index, Term, Membership)> {
+fn memberships(log: &Log<OrMembership<u8>>) -> impl Iterator<Item = (Index, Term, Membership)> {
     entries(log).filter_map(|(index, term, entry)| match entry {
         Entry::Command {
             command: OrMembership::Membership(membership),
@@ -377,41 +287,6 @@ fn joint_entries_have_two_majorities(_: &Model, state: &ModelState) -> bool {
             }
         })
     })
-}
-
-/// Checks that the leader promotes a learner to voter only after the learner has acknowledged a log
-/// entry. An unresponsive voter could stall commitment (Raft thesis §4.2.1).
-fn promoted_learners_have_responded(server: &Server) -> bool {
-    leading(server).is_none_or(|(state, leader)| {
-        memberships(&state.log)
-            .last()
-            .is_none_or(|(_, term, latest)| {
-                let mut added = latest.next.without(latest.voters).iter();
-                latest.stage != Stage::Joint
-                    || term < state.term
-                    || added
-                        .all(|learner| learner == server.id || leader.progress[learner].matched > 0)
-            })
-    })
-}
-
-/// Checks that a message from the leader restarts a follower's minimum election timeout.
-///
-/// The model has no clock, so restarting a running timer does not change the model's state. The
-/// other properties therefore cannot see the restart, and must assume it.
-fn restarts_minimum_timeout(
-    envelope: &Envelope<Message<Machine>>,
-    receiver: &State<Machine>,
-    effects: &[Effect<MutatedRaft>],
-) -> bool {
-    let is_from_leader = match envelope.message {
-        Message::AppendEntries { term, .. }
-        | Message::Commit { term, .. }
-        | Message::InstallSnapshot { term, .. } => term >= receiver.term,
-        _ => false,
-    };
-    !is_from_leader
-        || (effects.iter()).any(|effect| matches!(effect, Effect::SetTimer(Timer::Silence)))
 }
 
 fn forgets_its_leader(

@@ -2,6 +2,7 @@
 
 use quorate::multi_paxos::{Message, Published};
 use quorate::replicated_log::Register;
+use quorate_actors::multi_paxos::assertions::service_assertions;
 use quorate_checker::Claimed;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Family, FixedInstance};
@@ -18,7 +19,7 @@ use super::application::Clients;
 use super::mutants::MUTANTS;
 use super::parameters::{INSTANCES, Parameters};
 use super::properties::{self, AGREEMENT};
-use super::{promises, protocol, situations};
+use super::{extensions, protocol, situations};
 use crate::entry::{features, instances_and_mutants, right_or_wrong};
 use crate::keep_alives::announce;
 use crate::logs::goals::SETTLES;
@@ -61,9 +62,7 @@ impl Family for MultiPaxosEntry {
     fn presentation() -> Presentation {
         static TITLES: Titles = Titles::of(&[
             properties::TITLES,
-            promises::TITLES,
             situations::TITLES,
-            logs::check_quorum::TITLES,
             logs::goals::TITLES,
             logs::situations::TITLES,
         ]);
@@ -127,7 +126,7 @@ impl Described for MultiPaxosEntry {
 /// Builds the model from valid parameters, with the bug `mutant` if one is given.
 fn build(parameters: Parameters, mutant: Option<&str>) -> Box<dyn AnyModel> {
     let own = parameters.clone();
-    let paxos = right_or_wrong(mutant, MUTANTS, move |wrong| {
+    let paxos = right_or_wrong(mutant, &MUTANTS, move |wrong| {
         protocol(&own, wrong.unwrap_or(&Published))
     });
     in_system(move || {
@@ -144,7 +143,10 @@ fn build(parameters: Parameters, mutant: Option<&str>) -> Box<dyn AnyModel> {
             fairness: Vec::new(),
         };
         (checked.properties).extend(situations::witnesses(&parameters));
-        promises::add(&mut checked, &parameters);
+        let servers = u8::try_from(parameters.servers).expect("valid parameters");
+        let limits = crate::raft::limits(&parameters.of_raft());
+        let all = service_assertions(servers, extensions(&parameters), limits);
+        crate::assertions::add(&mut checked, &all);
         parameters.restarts.apply(&mut checked.model);
         if parameters.refinement.refinement {
             refine(&mut checked, Box::new(Mapping::new(&parameters)));

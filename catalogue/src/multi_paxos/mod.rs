@@ -12,7 +12,6 @@ mod application;
 pub(crate) mod entry;
 mod mutants;
 mod parameters;
-mod promises;
 mod properties;
 mod situations;
 
@@ -21,10 +20,9 @@ type Paxos = Mutated<MultiPaxos<Register, &'static dyn Rules>>;
 
 type Model = System<Paxos, application::Clients>;
 
-fn protocol<R: Rules>(parameters: &parameters::Parameters, rules: R) -> MultiPaxos<Register, R> {
-    let limits = crate::raft::limits(&parameters.of_raft());
+fn extensions(parameters: &parameters::Parameters) -> Extensions {
     let check_quorum = NonZeroU16::new(parameters.check_quorum.into());
-    let extensions = Extensions {
+    Extensions {
         pre_vote: parameters.pre_vote,
         check_quorum,
         transfer: match parameters.transfers {
@@ -34,7 +32,13 @@ fn protocol<R: Rules>(parameters: &parameters::Parameters, rules: R) -> MultiPax
         back_off: false,
         snapshot_spans: parameters.snapshot_spans,
         rollback_checks: false,
-    };
+    }
+}
+
+fn protocol<R: Rules>(parameters: &parameters::Parameters, rules: R) -> MultiPaxos<Register, R> {
+    let limits = crate::raft::limits(&parameters.of_raft());
     let paxos = MultiPaxos::new(parameters.servers.into(), limits).expect("valid parameters");
-    paxos.with_extensions(extensions).by_rules(rules)
+    paxos
+        .with_extensions(extensions(parameters))
+        .by_rules(rules)
 }

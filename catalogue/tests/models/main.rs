@@ -20,7 +20,6 @@ mod parameters;
 mod paxos;
 mod paxos_bounded_liveness;
 mod paxos_liveness;
-mod promises;
 mod quotients;
 mod raft_clients;
 mod raft_controls;

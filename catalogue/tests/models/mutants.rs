@@ -192,20 +192,3 @@ fn every_rule_of_raft_has_a_mutant() {
     names.extend(overridden_in_actors("raft::Rules"));
     assert_eq!(methods_of_trait(source, "pub trait Rules"), names);
 }
-
-#[test]
-fn every_rule_of_multi_paxos_has_a_mutant() {
-    let mutants = include_str!("../../src/multi_paxos/mutants.rs");
-    let own = mutants
-        .split("rule!(")
-        .filter_map(|it| it.trim_start().strip_prefix("fn ")?.split('(').next());
-    // These wrong rules are shared with the actor models.
-    let shared = mutants
-        .split("Bug::Rule(")
-        .filter_map(|it| it.trim_start().strip_prefix('"')?.split('"').next());
-    let names = own
-        .chain(shared)
-        .chain(overridden_in_actors("multi_paxos::Rules"));
-    let source = include_str!("../../../src/multi_paxos/rules.rs");
-    assert_eq!(methods_of_trait(source, "pub trait Rules"), names.collect());
-}

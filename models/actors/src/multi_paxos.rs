@@ -43,7 +43,8 @@ use quorate_actors::settings::{CLIENT_RETRY, MESSAGE_BYTES_MAX};
 use quorate_checker::{Liveness, ModelCheck, Running};
 use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
 
-mod assertions;
+#[doc(hidden)]
+pub mod assertions;
 mod batch;
 mod explanations;
 mod flags;
@@ -74,14 +75,7 @@ pub fn model(
     size: Size,
     code: Code<MultiPaxos, dyn Rules>,
 ) -> ActorModel<Node<MultiPaxos>, (), History> {
-    // Make the flow-control window just large enough for the commands. If a bug leaks space in the
-    // window, a later command then gets stuck, which the liveness check detects.
-    let limits = Limits {
-        in_flight_messages_max: size.commands.max(1).into(),
-        message_bytes_max: MESSAGE_BYTES_MAX,
-        ..Limits::default()
-    };
-    let protocol = paxos::MultiPaxos::new(size.servers.into(), limits);
+    let protocol = paxos::MultiPaxos::new(size.servers.into(), limits(size));
     let protocol = protocol.expect("there is a server").by_rules(code.rules);
     let protocol = size.settings.apply_to_multi_paxos(protocol);
     let requests = requests(size).into_iter();
@@ -100,12 +94,23 @@ pub fn model(
         .record_msg_out(record)
 }
 
+fn limits(size: Size) -> Limits {
+    // Make the flow-control window just large enough for the commands. If a bug leaks space in the
+    // window, a later command then gets stuck, which the liveness check detects.
+    Limits {
+        in_flight_messages_max: size.commands.max(1).into(),
+        message_bytes_max: MESSAGE_BYTES_MAX,
+        ..Limits::default()
+    }
+}
+
 /// The model with its properties and bounds.
 pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos, History> {
     let mut assertions = Assertions::new();
     // The search by rounds forgets most of the history between two rounds.
     if !size.rounds && !size.any_ballots {
-        assertions = code.select(self::assertions(size.servers, size.settings));
+        let extensions = size.settings.multi_paxos_extensions();
+        assertions = code.select(self::assertions(size.servers, extensions, limits(size)));
     }
     let mut model = model(size, code).record_msg_in(record_request);
     assertions.attach(&mut model.actors);

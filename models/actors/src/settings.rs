@@ -95,11 +95,21 @@ impl LogSettings {
         if self.deployed {
             return paxos.deployed(&self.timeouts());
         }
-        paxos.with_extensions(multi_paxos::Extensions {
-            pre_vote: self.pre_vote,
-            check_quorum: self.check_quorum.then(|| self.timeouts().check_quorum()),
-            ..Default::default()
-        })
+        paxos.with_extensions(self.multi_paxos_extensions())
+    }
+
+    /// The options of Multi-Paxos that these settings select, which its assertions expect of each
+    /// server.
+    pub fn multi_paxos_extensions(self) -> multi_paxos::Extensions {
+        let (deployed, timeouts) = (self.deployed, self.timeouts());
+        multi_paxos::Extensions {
+            pre_vote: deployed || self.pre_vote,
+            check_quorum: (deployed || self.check_quorum).then(|| timeouts.check_quorum()),
+            transfer: deployed.then(|| timeouts.heartbeats()),
+            back_off: deployed,
+            snapshot_spans: deployed,
+            rollback_checks: deployed,
+        }
     }
 
     /// How long a leader stays in office without responses, or zero if it never steps down.

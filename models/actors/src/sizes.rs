@@ -97,6 +97,9 @@ pub const LOST_VOTES: &str = "--rounds --deployed --commands=3 --slots=1 --lost-
 /// A follower commits the votes that it shares with a new leader, and then crashes.
 pub const LOST_COMMITS: &str = "--deployed --servers=2 --ballots=2 --commands=1 --lost-writes=lazy";
 pub const FIVE_ACCEPTORS: &str = "--servers=5 --ballots=1 --commands=1";
+/// With three servers, one response gives a leader its quorum.
+pub const FOUR_ACCEPTORS: &str = "--servers=4 --ballots=1 --commands=0 --slots=1 --check-quorum \
+                                  --early-timers --heartbeat-milliseconds=600";
 pub const FIVE_BALLOTS: &str = "--rounds --ballots=5 --slots=1";
 /// Server 1 campaigns again, with a vote for the first slot of another leader's batch.
 pub const OVERLAPPING_BATCH: &str = "--rounds --ballots=4 --commands=3 --slots=2 --one-batch";
@@ -146,6 +149,7 @@ pub const DEEP_MULTI_PAXOS: Deep = Deep {
         "--rounds --deployed --ballots=2 --slots=1 --early-timers",
         "--ballots=2 --slots=1 --lost-writes=all",
         "--rounds --ballots=5",
+        FOUR_ACCEPTORS,
     ],
 };
 
@@ -175,7 +179,7 @@ pub mod scenarios {
     /// The sizes that `--deep` adds.
     pub const DEEP: &[&str] = &[
         "--scenario=reads --clients=w,r",
-        "--scenario=reads --clients=wr --owners=1,2,1",
+        RETURNING_LEADER,
         "--scenario=reads --clients=wr --owners=1,2,3",
         "--scenario=reads --clients=wr --early-timers --heartbeat-milliseconds=600",
         "--scenario=reads --clients=w --live",
@@ -185,7 +189,7 @@ pub mod scenarios {
         "--scenario=eviction --clients=w,oo --owners=1,2",
         "--scenario=eviction --clients=w,o --live",
         "--scenario=snapshots --clients=wwr",
-        "--scenario=snapshots --clients=w --owners=1,2,2 --compacting=1,2",
+        RIVAL_SNAPSHOTS,
         "--scenario=snapshots --clients=w --live",
         "--scenario=snapshots --owners=1 --live",
         "--scenario=transfer --servers=4 --absent=4",
@@ -199,6 +203,7 @@ pub mod scenarios {
     ];
 
     pub const READS: &str = "--scenario=reads";
+    pub const RETURNING_LEADER: &str = "--scenario=reads --clients=wr --owners=1,2,1";
     /// A leader gets a response to a round of its earlier term.
     pub const LEADS_AGAIN: &str = "--scenario=reads --servers=2 --clients=r --owners=1,1";
     pub const TWO_READS: &str = "--scenario=reads --clients=rwr";
@@ -214,6 +219,8 @@ pub mod scenarios {
     pub const NEW_SESSION: &str = "--scenario=eviction --clients=ow --owners=1,2";
     pub const SNAPSHOTS: &str = "--scenario=snapshots";
     pub const TWO_SNAPSHOTS: &str = "--scenario=snapshots --owners=1 --compacting=1,3";
+    pub const RIVAL_SNAPSHOTS: &str =
+        "--scenario=snapshots --clients=w --owners=1,2,2 --compacting=1,2";
     pub const LIVE_SNAPSHOTS: &str = "--scenario=snapshots --clients=w --owners=1 --live";
     /// A leader asks whether a chunk was lost.
     pub const PROBED_SNAPSHOT: &str = "--scenario=snapshots --clients=w --owners=1 \
@@ -225,6 +232,8 @@ pub mod scenarios {
     /// lags.
     pub const LOST_SNAPSHOT_AFTER_READ: &str =
         "--scenario=snapshots --clients=wr --owners=1 --live --lost-writes=lazy";
+    /// A candidate gets a keep-alive for a promise that has a chosen value.
+    pub const SLOW_LINKS: &str = "--scenario=reads --clients=w --keep-alives";
     pub const TRANSFER: &str = "--scenario=transfer";
     /// A leader counts heartbeats until it aborts a transfer. With this interval, one is enough.
     pub const ABORTED_TRANSFER: &str =
@@ -239,6 +248,9 @@ pub mod scenarios {
         "--scenario=membership --clients=wr --next-voters=2,3 --compacting=0 --absent=0";
     pub const MEMBERSHIP: &str = "--scenario=membership";
     pub const REMOVAL: &str = "--scenario=membership --next-voters=1,2 --compacting=0 --absent=0";
+    /// A sole voter is replaced by a learner that lags, and may campaign after its removal.
+    pub const CARELESS: &str = "--scenario=membership --servers=1 --owners=1,1 --compacting=0 \
+                                --lag=1 --invalid-changes";
     pub const GROWTH: &str = "--scenario=membership --servers=1 --next-voters=1,2 --clients=wr \
                               --owners=1 --compacting=0 --absent=0 --live";
     pub const REPLACED_SOLE_VOTER: &str =

@@ -18,10 +18,13 @@ pub(crate) mod delays;
 mod deployed;
 mod larger;
 mod links;
+#[doc(hidden)]
+pub mod members;
 mod raft_bugs;
 mod rollbacks;
 pub(crate) mod scenarios;
 mod single_decree;
+mod slots;
 mod small;
 mod timers;
 pub(crate) mod walks;
@@ -552,6 +555,13 @@ pub fn multi_paxos() -> Vec<Mutant<crate::multi_paxos::MultiPaxos, dyn multi_pax
     multi_paxos_on()
 }
 
+/// The same, and those mutants of the scenarios that need no particular state machine.
+#[doc(hidden)]
+pub fn multi_paxos_with_scenarios()
+-> Vec<Mutant<crate::multi_paxos::MultiPaxos, dyn multi_paxos::Rules>> {
+    itertools::concat([multi_paxos_on(), scenarios::multi_paxos_on()])
+}
+
 fn multi_paxos_on<M: Forged>() -> Vec<Mutant<MultiPaxos<M>, dyn multi_paxos::Rules>> {
     let mut all = vec![
         with_rule!(
@@ -626,5 +636,6 @@ fn multi_paxos_on<M: Forged>() -> Vec<Mutant<MultiPaxos<M>, dyn multi_paxos::Rul
     all.extend(deployed::multi_paxos());
     all.extend(links::multi_paxos());
     all.extend(rollbacks::multi_paxos());
+    all.extend(slots::without_clients());
     all
 }

@@ -26,7 +26,7 @@ pub fn raft<M: StateMachine>() -> Vec<Mutant<Raft<M>, dyn raft::Rules>> {
 
 pub fn multi_paxos<M: StateMachine>() -> Vec<Mutant<MultiPaxos<M>, dyn multi_paxos::Rules>> {
     vec![
-        Code::tampering(forget)
+        Code::recovering(|_, disk| *disk = multi_paxos::Durable::default())
             .named("rolls-back-its-disk", NO_ALARM, ROLLS_BACK)
             .at(sizes::LOST_COMMITS),
     ]

@@ -22,15 +22,15 @@ pub type MultiPaxos = service::MultiPaxos<Versioned>;
 type Machine = Replicated<Versioned>;
 type Saved = Option<Arc<Snapshot<Machine>>>;
 
-const LINEARIZABLE: &str = "linearizable";
+pub const LINEARIZABLE: &str = "linearizable";
 const ONCE: &str = "applied at most once";
-const AGREE: &str = "replicas agree";
+pub const AGREE: &str = "replicas agree";
 const SESSIONS: &str = "no session is lost";
-const QUORUM: &str = "only quorums decide";
-const ADVANCES: &str = "terms and snapshots only advance";
+pub const QUORUM: &str = "only quorums decide";
+pub const ADVANCES: &str = "terms and snapshots only advance";
 const PANICS: &str = "no server panics";
 pub const RESPONDS: &str = "every operation gets its response";
-const CATCHES_UP: &str = "every running member catches up";
+pub const CATCHES_UP: &str = "every running member catches up";
 const SUSPECTS: &str = "a follower raises an alarm at every reminder, without looking at its log";
 
 /// The parts of a server that the bugs of both logs change.
@@ -450,12 +450,6 @@ wrong_rule!(SoleVoterReadsAlone for raft:
     }
 );
 
-wrong_rule!(PromotesAtOnce for raft:
-    fn is_caught_up(&self, _: u64, _: u64, _: u64) -> bool {
-        true
-    }
-);
-
 const RESTARTS_LOG: &str =
     "a follower with a snapshot discards its log if the leader's very first entries arrive again";
 
@@ -583,6 +577,7 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
     type Own = Code<Raft, dyn raft::Rules>;
     let mut all = raft_on();
     all.extend(shared::<Raft>());
+    all.extend(super::members::all());
     all.extend([
         with_constant!(raft::Rules, fn has_lost(u64, u64, bool) -> bool = true)
             .named("stops-on-suspicion", NO_ALARM, SUSPECTS)
@@ -604,13 +599,6 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
                 "a follower stores commands without their sessions",
             )
             .at(sizes::RETRIES),
-        Own::overriding(wrong::OldMajorityCommits::RULE, &wrong::OldMajorityCommits)
-            .named(
-                "old-majority-commits",
-                QUORUM,
-                "the old voters alone commit a joint membership",
-            )
-            .at(sizes::MEMBERSHIP),
         Own::overriding(ReadsAloneWhileJoint::RULE, &ReadsAloneWhileJoint)
             .named(
                 "reads-alone-while-joint",
@@ -618,13 +606,6 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
                 "during a joint membership, a leader serves reads without confirming that it leads",
             )
             .at(sizes::MEMBERSHIP_WITH_CLIENT),
-        Own::overriding(wrong::SkipsJoint::RULE, &wrong::SkipsJoint)
-            .named(
-                "skips-joint",
-                QUORUM,
-                "the new voters replace the old ones in one step",
-            )
-            .at(sizes::REMOVAL),
         Own::overriding(SoleVoterDecides::RULE, &SoleVoterDecides)
             .named(
                 "sole-voter-decides",
@@ -639,23 +620,9 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
                 "a leader confirms no read if there is one voter, even if that is another server",
             )
             .at(sizes::REPLACED_SOLE_VOTER),
-        Own::overriding(PromotesAtOnce::RULE, &PromotesAtOnce)
-            .named(
-                "promotes-at-once",
-                RESPONDS,
-                "a new server becomes a voter although it has never responded",
-            )
-            .at(sizes::ABSENT_LEARNER),
         Own::tampering(raft_restarts_log)
             .named("restarts-its-log", QUORUM, RESTARTS_LOG)
             .at(sizes::LATE_MESSAGES),
-        Own::overriding(wrong::StaysJoint::RULE, &wrong::StaysJoint)
-            .named(
-                "stays-joint",
-                CATCHES_UP,
-                "a new leader does not leave the joint membership",
-            )
-            .at(sizes::LIVE_MEMBERSHIP),
         Own::tampering(keeps_old_membership)
             .named(
                 "keeps-old-membership",
@@ -722,18 +689,59 @@ fn ignores_votes_after_snapshot(
     }
 }
 
+/// The mutants of Multi-Paxos that need no particular state machine.
+pub fn multi_paxos_on<M: StateMachine>() -> Vec<Mutant<super::MultiPaxos<M>, dyn multi_paxos::Rules>>
+{
+    type Own<M> = Code<super::MultiPaxos<M>, dyn multi_paxos::Rules>;
+    let mut all = Vec::from(shared_rules!(Own<M>));
+    all.extend([
+        Own::<M>::overriding(
+            wrong::ReadsBeforeRecovery::RULE,
+            &wrong::ReadsBeforeRecovery,
+        )
+        .named(
+            "reads-before-recovery",
+            LINEARIZABLE,
+            "a new leader serves reads before it has applied the recovered slots",
+        )
+        .at(sizes::READS),
+        Own::<M>::overriding(
+            wrong::CompactsTheWholeLog::RULE,
+            &wrong::CompactsTheWholeLog,
+        )
+        .named(
+            "compacts-the-whole-log",
+            PANICS,
+            "a server also discards the votes that its snapshot does not cover",
+        )
+        .at(sizes::SNAPSHOTS),
+        with_constant!(multi_paxos::Rules, fn forces_snapshot(bool) -> bool = false)
+            .named(
+                "sends-unsynced-snapshots",
+                "a candidate fetches only durable snapshots",
+                "an acceptor sends a candidate a snapshot that is not synced yet",
+            )
+            .at(sizes::FETCHED_SNAPSHOT),
+        Own::<M>::overriding(
+            wrong::AcceptsBelowPromise::RULE,
+            &wrong::AcceptsBelowPromise,
+        )
+        .named(
+            "accepts-below-promise",
+            "one value in each slot",
+            "an acceptor accepts in a lower ballot than it has promised",
+        )
+        .at(sizes::READS),
+    ]);
+    all.extend(super::slots::with_clients());
+    all
+}
+
 pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
     type Own = Code<MultiPaxos, dyn multi_paxos::Rules>;
-    let mut all = Vec::from(shared_rules!(Own));
+    let mut all = multi_paxos_on();
     all.extend(shared::<MultiPaxos>());
     all.extend([
-        Own::overriding(wrong::ReadsBeforeRecovery::RULE, &wrong::ReadsBeforeRecovery)
-            .named(
-                "reads-before-recovery",
-                LINEARIZABLE,
-                "a new leader serves reads before it has applied the recovered slots",
-            )
-            .at(sizes::READS),
         with_constant!(multi_paxos::Rules, fn has_lost(u64, u64, bool) -> bool = true)
             .named("stops-on-suspicion", NO_ALARM, SUSPECTS)
             .at(sizes::READS),
@@ -750,27 +758,6 @@ pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
         Own::tampering(multi_paxos_restarts_log)
             .named("restarts-its-log", QUORUM, RESTARTS_LOG)
             .at(sizes::LATE_MESSAGES),
-        Own::overriding(wrong::CompactsTheWholeLog::RULE, &wrong::CompactsTheWholeLog)
-            .named(
-                "compacts-the-whole-log",
-                PANICS,
-                "a server also discards the votes that its snapshot does not cover",
-            )
-            .at(sizes::SNAPSHOTS),
-        with_constant!(multi_paxos::Rules, fn forces_snapshot(bool) -> bool = false)
-            .named(
-                "sends-unsynced-snapshots",
-                "a candidate fetches only durable snapshots",
-                "an acceptor sends a candidate a snapshot that is not synced yet",
-            )
-            .at(sizes::FETCHED_SNAPSHOT),
-        Own::overriding(wrong::AcceptsBelowPromise::RULE, &wrong::AcceptsBelowPromise)
-            .named(
-                "accepts-below-promise",
-                "one value in each slot",
-                "an acceptor accepts in a lower ballot than it has promised",
-            )
-            .at(sizes::READS),
         Own::tampering(transfer_is_a_promise)
             .named(
                 "transfer-is-a-promise",

@@ -2,8 +2,8 @@
 //!
 //! This module is public for `quorate-models`, and may change in any release.
 
-use quorate::protocol::{ProcessId, ProcessSet};
-use quorate::raft::{Configuration, Index, Members, Membership, Position, Purpose, Stage, Term};
+use quorate::protocol::ProcessId;
+use quorate::raft::{Index, Position, Term};
 use quorate::{multi_paxos, raft};
 
 /// Defines a type that implements the `Rules` of the given protocols with one wrong method.
@@ -88,27 +88,5 @@ wrong_rule!(AnyLogWillDo for raft:
 wrong_rule!(AcceptsBelowPromise for multi_paxos:
     fn accepts(&self, _: Term, _: Term) -> bool {
         true
-    }
-);
-
-wrong_rule!(OldMajorityCommits for raft:
-    fn has_quorum(&self, membership: Membership, purpose: Purpose, servers: ProcessSet) -> bool {
-        let voters = membership.voters;
-        match purpose {
-            Purpose::Commitment => Configuration { voters }.is_quorum(servers),
-            _ => raft::Published.has_quorum(membership, purpose, servers),
-        }
-    }
-);
-
-wrong_rule!(StaysJoint for raft:
-    fn continues_change(&self, members: &Members, is_new_leader: bool) -> bool {
-        members.is_committed && !(is_new_leader && members.latest.stage == Stage::Joint)
-    }
-);
-
-wrong_rule!(SkipsJoint for raft:
-    fn after_catch_up(&self, membership: Membership) -> Membership {
-        membership.finished()
     }
 );

@@ -62,12 +62,21 @@ struct Given {
     /// Let the voters change a second time, to these (Raft only)
     #[arg(long, value_name = "SERVERS", value_delimiter = ',')]
     then_voters: Option<Vec<u8>>,
+    /// How many committed entries a learner may lack when it becomes a voter
+    #[arg(long, value_name = "ENTRIES")]
+    lag: Option<u8>,
+    /// Also request the removal of all voters, and the return of the removed ones
+    #[arg(long)]
+    invalid_changes: bool,
     /// Pass the requests of two clients to the servers as one, as a node does under load
     #[arg(long)]
     batches: bool,
     /// Let a stranger send a command in the session of client 1
     #[arg(long)]
     stranger: bool,
+    /// Deliver a keep-alive while entries or a snapshot are arriving, as on a slow link
+    #[arg(long)]
+    keep_alives: bool,
     /// Keep the messages of the first election, and of the sessions' first entries, in flight
     #[arg(long)]
     late_messages: bool,
@@ -117,8 +126,11 @@ impl Given {
         }
         scenario.then_voters = self.then_voters.unwrap_or_default();
         scenario.live = self.live;
+        scenario.lag = self.lag.unwrap_or(scenario.lag);
+        scenario.invalid_changes = self.invalid_changes;
         scenario.batches = self.batches;
         scenario.stranger = self.stranger;
+        scenario.keep_alives = self.keep_alives;
         scenario.late_messages = self.late_messages;
         scenario.reads = self.reads.unwrap_or(scenario.reads);
         scenario.copies = self.copies.unwrap_or(scenario.copies);
@@ -309,12 +321,24 @@ pub fn bounds(name: Name, scenario: &Scenario) -> String {
         let voters = scenario.then_voters.iter().join(", ");
         parts.push(format!("they then change to {{{voters}}}"));
     }
+    if scenario.lag > 0 {
+        parts.push(format!(
+            "a new voter may lack {} of the committed entries",
+            scenario.lag
+        ));
+    }
+    if scenario.invalid_changes {
+        parts.push("the operator also requests invalid changes".to_owned());
+    }
     if let Some(absent) = scenario.absent {
         if scenario.has_absent_learner() {
             parts.push(format!("server {absent} never starts"));
         } else {
             parts.push(format!("server {absent} is down during faults"));
         }
+    }
+    if scenario.keep_alives {
+        parts.push("keep-alives precede long messages".to_owned());
     }
     if scenario.late_messages {
         parts.push("the very first messages may arrive again".to_owned());

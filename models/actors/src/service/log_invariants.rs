@@ -6,13 +6,13 @@ use quorate::replicated_log::{self, Index, Term};
 use quorate_actors::{multi_paxos as paxos_model, raft as raft_model};
 use quorate_checker::ModelCheck;
 
-use super::Model;
 use super::history::Record;
 use super::logs::{Log, MultiPaxos, Raft};
 use super::machine::{Machine, Operation};
 use super::safety::says;
+use super::scenario::Scenario;
 use super::state::State;
-use super::stranger;
+use super::{Model, elections, stranger};
 
 const RECOVERS: &str = "leaders recover all chosen slots";
 const FETCHES: &str = "a candidate fetches only durable snapshots";
@@ -22,6 +22,8 @@ pub trait LogInvariants: Log {
     /// Adds the invariants of the log's own model.
     fn add_invariants<H: Record<Self>>(
         check: ModelCheck<Model<Self, H>>,
+        scenario: &Scenario,
+        rules: &'static Self::Rules,
     ) -> ModelCheck<Model<Self, H>>;
 
     /// A sentence for each conflict among the past elections and commits.
@@ -37,10 +39,12 @@ impl<M: Machine> LogInvariants for Raft<M> {
 
     fn add_invariants<H: Record<Self>>(
         check: ModelCheck<Model<Self, H>>,
+        scenario: &Scenario,
+        rules: &'static Self::Rules,
     ) -> ModelCheck<Model<Self, H>> {
         let log = |state: &State<Self>| Some(state.protocol()?.log.clone());
         let leader = |state: &State<Self>| raft_model::leader(state.protocol()?);
-        check
+        let check = check
             .invariant("Election Safety", |it| {
                 it.each_round(
                     |history| history.log().leaders(),
@@ -76,7 +80,8 @@ impl<M: Machine> LogInvariants for Raft<M> {
             })
             .invariant("State Machine Safety", |it| {
                 it.history(|history| raft_model::commits_agree(history.log()))
-            })
+            });
+        elections::add_invariants(check, scenario, rules)
     }
 }
 
@@ -87,8 +92,10 @@ impl<M: Machine> LogInvariants for MultiPaxos<M> {
 
     fn add_invariants<H: Record<Self>>(
         check: ModelCheck<Model<Self, H>>,
+        scenario: &Scenario,
+        _: &'static Self::Rules,
     ) -> ModelCheck<Model<Self, H>> {
-        check
+        let check = check
             .invariant("one value in each slot", |it| {
                 it.history(|history| paxos_model::agreement(history.log()))
             })
@@ -104,7 +111,19 @@ impl<M: Machine> LogInvariants for MultiPaxos<M> {
             .describe_violation(
                 FETCHES,
                 says("A candidate is fetching a snapshot that its sender has lost in a crash."),
-            )
+            );
+        if scenario.lost_writes.is_some() {
+            return check;
+        }
+        check.every_change("a restart loses no vote", keeps_its_log)
+    }
+}
+
+/// A vote can be overwritten, but unlike in Raft, a log is never truncated.
+fn keeps_its_log<M: Machine>(before: &State<MultiPaxos<M>>, after: &State<MultiPaxos<M>>) -> bool {
+    match (before.protocol(), after.protocol()) {
+        (Some(before), Some(after)) => before.log.last() <= after.log.last(),
+        _ => true,
     }
 }
 

@@ -16,6 +16,7 @@ use quorate_checker::shown::Fact;
 use stateright::actor::Id;
 
 use super::machine::{Entry, Machine, Output, Replicated, Request};
+use super::membership;
 use super::scenario::{FIRST_LEADER, FIRST_TERM, Scenario};
 use super::view::{Leader, View};
 
@@ -77,6 +78,9 @@ pub trait Log:
     /// Whether a server ignores a message in this state and in all later ones.
     fn is_spent(state: &Self::State, message: &Self::Message) -> bool;
 
+    /// What a node delivers while `message` is arriving, unless that has no payload.
+    fn keep_alive(message: &Self::Message) -> Option<Self::Message>;
+
     /// The history when the search begins.
     fn first_history() -> Self::History;
 
@@ -108,6 +112,7 @@ impl<M: Machine> Log for Raft<M> {
         Self::with_rules(scenario.all_servers(), scenario.limits(id), rules)
             .and_then(|it| it.with_voters(scenario.first_voters()))
             .expect("the scenario is valid")
+            .with_lag_max(scenario.lag.into())
             .deployed(&scenario.settings.timeouts())
     }
 
@@ -119,7 +124,15 @@ impl<M: Machine> Log for Raft<M> {
 
     fn assertions(scenario: &Scenario) -> Assertions<Self> {
         let (voters, limits) = (scenario.first_voters(), scenario.limits(FIRST_LEADER));
-        raft_model::assertions(voters, scenario.settings.raft_extensions(), limits)
+        let all = raft_model::assertions(voters, scenario.settings.raft_extensions(), limits);
+        if scenario.changes_members() {
+            membership::add_assertions(all, voters).assert(
+                membership::MINIMUM_RESTARTS,
+                membership::restarts_minimum_timeout,
+            )
+        } else {
+            all
+        }
     }
 
     fn show_history(history: &Self::History) -> String {
@@ -175,6 +188,13 @@ impl<M: Machine> Log for Raft<M> {
         raft_model::is_spent(state, message)
     }
 
+    fn keep_alive(message: &Self::Message) -> Option<Self::Message> {
+        match message {
+            raft::Message::AppendEntries { entries, .. } if entries.is_empty() => None,
+            _ => message.keep_alive(),
+        }
+    }
+
     fn first_history() -> Self::History {
         let elected = Output::<M>::Leads { term: FIRST_TERM };
         Self::record(&Default::default(), FIRST_LEADER.index().into(), &elected)
@@ -218,7 +238,9 @@ impl<M: Machine> Log for MultiPaxos<M> {
     }
 
     fn assertions(scenario: &Scenario) -> Assertions<Self> {
-        paxos_model::assertions(scenario.servers, scenario.settings)
+        let extensions = scenario.settings.multi_paxos_extensions();
+        let limits = scenario.limits(FIRST_LEADER);
+        paxos_model::assertions::service_assertions(scenario.servers, extensions, limits)
     }
 
     fn show_history(history: &Self::History) -> String {
@@ -272,6 +294,14 @@ impl<M: Machine> Log for MultiPaxos<M> {
 
     fn is_spent(state: &Self::State, message: &Self::Message) -> bool {
         paxos_model::is_spent(state, message)
+    }
+
+    fn keep_alive(message: &Self::Message) -> Option<Self::Message> {
+        match message {
+            multi_paxos::Message::Accept { entries, .. } if entries.is_empty() => None,
+            multi_paxos::Message::Promise { votes, .. } if votes.is_empty() => None,
+            _ => message.keep_alive(),
+        }
     }
 
     fn first_history() -> Self::History {

@@ -38,11 +38,14 @@ use stateright::actor::{Actor, ActorModel, LossyNetwork, Network};
 mod audit;
 mod batcher;
 mod client;
+mod elections;
 mod history;
 mod liveness;
 mod log_invariants;
 mod logs;
 mod machine;
+#[doc(hidden)]
+pub mod membership;
 mod operator;
 mod participant;
 mod prefix;
@@ -146,7 +149,7 @@ fn with_invariants<L: LogInvariants, H: Record<L>>(
     check = safety::add_invariants(check, scenario, prefix.last);
     check = reads::add_invariant(check, scenario);
     check = stranger::add_properties(check, scenario);
-    check = L::add_invariants(check);
+    check = L::add_invariants(check, scenario, code.rules);
     Ok((assertions.add_to(check, H::violations), prefix.last))
 }
 

@@ -1,9 +1,9 @@
 //! The operator is not an actor. Its requests are in the initial network, so each can arrive at any
 //! moment before stabilisation, or never.
 
-use quorate::protocol::ProcessId;
+use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::OrMembership;
-use quorate::replicated_log::{Membership, Proposal};
+use quorate::replicated_log::{Membership, Proposal, Stage};
 use stateright::actor::{Envelope, Id};
 
 use super::logs::Log;
@@ -39,7 +39,31 @@ pub fn requests<L: Log>(scenario: &Scenario) -> Vec<Envelope<Message<L>>> {
             send(server, propose(change));
         }
     }
+    if scenario.invalid_changes {
+        for change in invalid_changes(scenario) {
+            for server in (0..).map(ProcessId).take(scenario.all_servers()) {
+                send(server, propose(change));
+            }
+        }
+    }
     envelopes
+}
+
+/// The removal of all voters, and the return of the servers that the change removes.
+/// `Membership::change_to` refuses to build these.
+fn invalid_changes(scenario: &Scenario) -> Vec<Membership> {
+    let (first, next) = (scenario.first_voters(), scenario.first_change().next);
+    let mut without_voters = Membership::new(first);
+    without_voters.stage = Stage::CatchingUp;
+    without_voters.next = ProcessSet::default();
+    let mut changes = vec![without_voters];
+    if !first.without(next).is_empty() {
+        let mut with_former_voters = Membership::new(first.either(next));
+        with_former_voters.stage = Stage::CatchingUp;
+        with_former_voters.voters = next;
+        changes.push(with_former_voters);
+    }
+    changes
 }
 
 pub fn propose<M: Machine>(change: Membership) -> Request<M> {

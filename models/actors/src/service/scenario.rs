@@ -74,6 +74,11 @@ pub struct Scenario {
     /// ended. If this is empty, there is no second change.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub then_voters: Vec<u8>,
+    /// How many committed entries a learner may lack when it becomes a voter.
+    pub lag: u8,
+    /// Whether the operator also requests changes that every leader must refuse.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub invalid_changes: bool,
     /// A follower that is down until stabilisation. This makes far longer runs affordable. If the
     /// number is that of a new server, that server never starts, so it must remain a learner.
     pub absent: Option<u8>,
@@ -87,6 +92,9 @@ pub struct Scenario {
     pub stranger: bool,
     /// Whether the clients' requests reach the servers in pairs.
     pub batches: bool,
+    /// Whether a keep-alive precedes each message with a payload, as on a slow link.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub keep_alives: bool,
     /// Whether the messages that have led to the initial state are still in flight.
     pub late_messages: bool,
     /// The writes that a crash can lose. If this is `None`, disks are atomic.
@@ -138,6 +146,8 @@ pub enum ScenarioError {
     NoRequests,
     #[error("Multi-Paxos has fixed members: only Raft can change them")]
     FixedMembers,
+    #[error("`lag` and `invalid-changes` need a membership change")]
+    NoChange,
     #[error("a script writes, but the workload has no command")]
     NoCommand,
     #[error("a script reads, but the workload has no query")]
@@ -184,11 +194,14 @@ impl Scenario {
             transfer_to: None,
             next_voters: Vec::new(),
             then_voters: Vec::new(),
+            lag: 0,
+            invalid_changes: false,
             absent: None,
             single_entries: false,
             stored_commits: false,
             stranger: false,
             batches: false,
+            keep_alives: false,
             late_messages: false,
             lost_writes: None,
             early_heartbeats: false,
@@ -248,6 +261,9 @@ impl Scenario {
         }
         if self.changes_members() && !can_change_members {
             return Err(ScenarioError::FixedMembers);
+        }
+        if (self.lag > 0 || self.invalid_changes) && !self.changes_members() {
+            return Err(ScenarioError::NoChange);
         }
         let all = self.all_servers() as u8;
         for (setting, named, last) in [

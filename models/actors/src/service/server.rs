@@ -335,6 +335,11 @@ impl<L: Log> Server<L> {
                         .scenario
                         .has_link(self.id, ProcessId(usize::from(to) as u16))
                     {
+                        if self.scenario.keep_alives
+                            && let Some(keep_alive) = L::keep_alive(&message)
+                        {
+                            out.send(to, Message::Peer(keep_alive));
+                        }
                         out.send(to, Message::Peer(message));
                     }
                 }

@@ -1,13 +1,16 @@
 //! Assertions about leadership that each step of a server must satisfy. They cover ballots, timers,
 //! pre-votes and leadership transfers.
 
-use quorate::multi_paxos::{Ballot, Message, Role};
+use std::num::NonZeroU16;
+
+use quorate::multi_paxos::{Ballot, Leader, Message, Role};
 use quorate::protocol::{Effect, Input, ProcessId};
-use quorate::replicated_log::Timer;
+use quorate::replicated_log::{StateMachine, Timer};
+use quorate_actors::assertions::leaders::{CheckQuorum, Count};
 
-use super::{Step, backed_from, candidate, current, in_ballot, leader};
+use super::{Step, backed_from, candidate, current, in_ballot, is_quorum, leader};
 
-pub(super) fn keeps_to_ballots(step: &Step<'_>, servers: u16) -> bool {
+pub(super) fn keeps_to_ballots<M: StateMachine>(step: &Step<'_, M>, servers: u16) -> bool {
     let (before, after) = (step.before, step.after);
     let owns = |server: ProcessId, ballot: Ballot| {
         ballot > 0 && (ballot - 1) % u64::from(servers) == u64::from(server.0)
@@ -41,6 +44,8 @@ pub(super) fn keeps_to_ballots(step: &Step<'_>, servers: u16) -> bool {
             | Message::Commit { .. }
             | Message::Learn { .. }
             | Message::Install { .. }
+            | Message::Reminder { .. }
+            | Message::Fingerprint { .. }
             | Message::TimeoutNow { .. } => is_promised && leader(after).is_some(),
             Message::RequestPreVote { .. } | Message::RequestPreVoteHolding { .. } => is_promised,
             _ => is_promised && asked == Some(after.promised),
@@ -49,7 +54,7 @@ pub(super) fn keeps_to_ballots(step: &Step<'_>, servers: u16) -> bool {
     after.promised >= floor && has_role && step.sent().all(may_send)
 }
 
-pub(super) fn restarts_election_timer(step: &Step<'_>) -> bool {
+pub(super) fn restarts_election_timer<M: StateMachine>(step: &Step<'_, M>) -> bool {
     let restarts = (step.effects.iter()).any(|it| matches!(it, Effect::SetTimer(Timer::Election)));
     let rejects = (step.sent()).any(|(_, it)| matches!(it, Message::Rejected { .. }));
     match current(step).map(|(_, message)| message) {
@@ -58,7 +63,7 @@ pub(super) fn restarts_election_timer(step: &Step<'_>) -> bool {
     }
 }
 
-pub(super) fn campaigns_before_it_supports(step: &Step<'_>) -> bool {
+pub(super) fn campaigns_before_it_supports<M: StateMachine>(step: &Step<'_, M>) -> bool {
     let lacks_snapshot = matches!(
         step.received(),
         Some((_, Message::RequestPreVoteHolding { held, .. }))
@@ -68,20 +73,39 @@ pub(super) fn campaigns_before_it_supports(step: &Step<'_>) -> bool {
     !(lacks_snapshot && supports) || step.before.has_failed
 }
 
-pub(super) fn hands_over_a_whole_log(step: &Step<'_>) -> bool {
+/// The other servers may be unable to reach a quorum. A candidate that must download their votes
+/// is then the only possible leader.
+pub(super) fn supports_after_failing<M: StateMachine>(step: &Step<'_, M>) -> bool {
+    let before = step.before;
+    let is_campaigning = matches!(before.role, Role::PreCandidate(_) | Role::Candidate(_));
+    let is_idle = matches!(before.role, Role::Follower(None) | Role::PreCandidate(_));
+    match (step.input, step.received()) {
+        (Input::Timeout(Timer::Election), _) if is_campaigning => {
+            step.after.has_failed || !matches!(step.after.role, Role::PreCandidate(_))
+        }
+        (_, Some((_, Message::RequestPreVoteHolding { ballot, .. })))
+            if is_idle && before.has_failed && *ballot >= before.promised =>
+        {
+            (step.sent()).any(|(_, it)| matches!(it, Message::PreVote { .. }))
+        }
+        _ => true,
+    }
+}
+
+pub(super) fn hands_over_a_whole_log<M: StateMachine>(step: &Step<'_, M>) -> bool {
     let mut targets = (step.sent()).filter(|(_, it)| matches!(it, Message::TimeoutNow { .. }));
     targets.all(|(to, _)| {
         matches!(&step.after.role, Role::Leader(it) if it.progress[to].matched == step.after.log.last())
     })
 }
 
-pub(super) fn ignores_late_transfers(step: &Step<'_>) -> bool {
+pub(super) fn ignores_late_transfers<M: StateMachine>(step: &Step<'_, M>) -> bool {
     let promised = step.before.promised;
     !matches!(step.received(), Some((_, Message::TimeoutNow { ballot })) if *ballot < promised)
         || step.after == step.before
 }
 
-pub(super) fn forces_nothing(step: &Step<'_>) -> bool {
+pub(super) fn forces_nothing<M: StateMachine>(step: &Step<'_, M>) -> bool {
     let stays_leader = leader(step.before).and(leader(step.after)).is_some();
     !stays_leader
         || !step
@@ -90,10 +114,32 @@ pub(super) fn forces_nothing(step: &Step<'_>) -> bool {
             .any(|it| matches!(it, Effect::Persist(_)))
 }
 
-/// Returns the sender of the message that the server receives in `step`, if that message is a phase
-/// 2 response in the server's current ballot.
-pub(super) fn responder(step: &Step<'_>) -> Option<ProcessId> {
-    use Message::{Accepted, Missing, Received};
-    let (from, message) = current(step)?;
-    matches!(message, Accepted { .. } | Missing { .. } | Received { .. }).then_some(from)
+pub(super) fn checks_quorum<M: StateMachine>(
+    step: &Step<'_, M>,
+    servers: u16,
+    period: NonZeroU16,
+) -> bool {
+    use Message::{Accepted, Missing, Promising, Received};
+    let Some(before) = in_ballot(step).and_then(leader) else {
+        return true;
+    };
+    let responder = match current(step) {
+        Some((from, Accepted { .. } | Missing { .. } | Received { .. } | Promising { .. })) => {
+            Some(from)
+        }
+        _ => None,
+    };
+    let count = |leader: &Leader<M>| Count {
+        heard: leader.heard,
+        unanswered: leader.unanswered,
+    };
+    let check = CheckQuorum {
+        before: count(before),
+        after: leader(step.after).map(count),
+        is_heartbeat: matches!(step.input, Input::Timeout(Timer::Heartbeat)),
+        responder,
+    };
+    check.keeps_leader(period, |heard| {
+        is_quorum(servers, |it| it == step.process || heard.contains(it))
+    })
 }

@@ -1,18 +1,19 @@
 //! Assertions about the steps in which a server takes, sends or receives a snapshot.
 
-use quorate::multi_paxos::Message;
-use quorate::protocol::{Input, ProcessId};
-use quorate::replicated_log::{Chunk, Part, Register, Sending, Snapshot};
+use quorate::multi_paxos::{Message, MultiPaxos, Record, State};
+use quorate::protocol::{DiskState, Input, ProcessId, Protocol};
+use quorate::replicated_log::{Chunk, Part, Sending, Snapshot, StateMachine};
 
 use super::candidate::is_elected;
-use super::learner::contents;
 use super::{Step, current, current_from, in_ballot, leader, matches_snapshot};
 
-type Chunks = Vec<Chunk<Register>>;
+type Chunks<M> = Vec<Chunk<M>>;
 
 /// A snapshot is sent in chunks, one per message. If `step` receives such a message, returns its
 /// sender, its payload, and all chunks of that snapshot that have arrived in order so far.
-fn assembled<'a>(step: &Step<'a>) -> Option<(ProcessId, &'a Part<Register>, Chunks)> {
+fn assembled<'a, M: StateMachine>(
+    step: &Step<'a, M>,
+) -> Option<(ProcessId, &'a Part<M>, Chunks<M>)> {
     let (from, Message::Install { part, .. } | Message::Compacted { part, .. }) = current(step)?
     else {
         return None;
@@ -24,10 +25,11 @@ fn assembled<'a>(step: &Step<'a>) -> Option<(ProcessId, &'a Part<Register>, Chun
     Some((from, part, chunks))
 }
 
-pub(super) fn are_whole(step: &Step<'_>) -> bool {
+pub(super) fn are_whole<M: StateMachine>(step: &Step<'_, M>, paxos: &MultiPaxos<M>) -> bool {
     let (before, after, assembled) = (step.before, step.after, assembled(step));
-    let is_applied_state = |it: &Snapshot<Register>| {
-        it.last.index == after.commit && contents(&it.chunks) == after.applied
+    let is_applied_state = |it: &Snapshot<M>| {
+        it.last.index == after.commit
+            && matches!(it.chunks.first(), Some(Chunk::Sessions(own)) if *own == after.applied.sessions)
     };
     let is_taken = after.taken.iter().all(|it| {
         it.last.index > after.log.before() && (after.taken == before.taken || is_applied_state(it))
@@ -48,14 +50,29 @@ pub(super) fn are_whole(step: &Step<'_>) -> bool {
                 .any(|it| (it.0, it.1.last, &it.2) == (*sender, own.last, &own.chunks))
     });
     let covered = after.snapshot.as_ref().map_or(0, |it| it.last.index);
-    is_taken && is_stored && is_arriving && covered == after.log.before() && sends_own_chunks(step)
+    is_taken
+        && is_stored
+        && is_arriving
+        && covered == after.log.before()
+        && sends_own_chunks(step)
+        && can_replace_disk(after, paxos)
 }
 
-fn sends_own_chunks(step: &Step<'_>) -> bool {
-    let after = step.after;
-    let has = |snapshot: &Snapshot<Register>, part: &Part<Register>| {
-        snapshot.part(part.number).as_ref() == Some(part)
+/// A node that has written a snapshot in the background replaces its disk's contents by those of
+/// `State::durable_with`. That must have the same result as appending the snapshot's record.
+fn can_replace_disk<M: StateMachine>(state: &State<M>, paxos: &MultiPaxos<M>) -> bool {
+    let Some(taken) = &state.taken else {
+        return true;
     };
+    let mut expected = paxos.durable(state);
+    expected.apply(&Record::Snapshot(taken.clone()));
+    state.durable_with(taken) == expected
+}
+
+fn sends_own_chunks<M: StateMachine>(step: &Step<'_, M>) -> bool {
+    let after = step.after;
+    let has =
+        |snapshot: &Snapshot<M>, part: &Part<M>| snapshot.part(part.number).as_ref() == Some(part);
     step.sent().all(|(to, message)| match message {
         Message::Compacted { part, .. } => after.snapshot.iter().any(|it| has(it, part)),
         Message::Install { part, .. } => leader(after).is_some_and(|it| {
@@ -70,7 +87,7 @@ fn sends_own_chunks(step: &Step<'_>) -> bool {
     })
 }
 
-pub(super) fn asks_before_it_resends(step: &Step<'_>) -> bool {
+pub(super) fn asks_before_it_resends<M: StateMachine>(step: &Step<'_, M>) -> bool {
     !matches!(step.input, Input::Timeout(_))
         || (step.sent()).all(|(_, it)| !matches!(it, Message::Install { .. }))
 }
@@ -83,7 +100,7 @@ pub(super) fn asks_before_it_resends(step: &Step<'_>) -> bool {
 /// Second, if a new leader's snapshot covers all chosen slots, the leader must describe the
 /// replaced votes in `inherited`. A follower with the same votes can then commit them without the
 /// snapshot.
-pub(super) fn offers_spans(step: &Step<'_>) -> bool {
+pub(super) fn offers_spans<M: StateMachine>(step: &Step<'_, M>) -> bool {
     let after = step.after;
     match current(step) {
         Some((_, Message::PrepareHolding { held, .. })) if matches_snapshot(after, held) => {

@@ -1,11 +1,11 @@
-//! Step properties of phase 1: the messages that a candidate sends, the promises that it counts,
+//! Assertions about phase 1: the messages that a candidate sends, the promises that it counts,
 //! and the votes that it adopts.
 
 use std::collections::BTreeMap;
 
 use quorate::multi_paxos::{Message, Slot, State};
 use quorate::protocol::{NUMBER_MAX, ProcessId};
-use quorate::replicated_log::{Output, Register};
+use quorate::replicated_log::{Output, StateMachine};
 
 use super::{
     Step, backed_from, candidate, current, current_from, has_run, in_ballot, indexed, is_quorum,
@@ -24,14 +24,14 @@ pub(super) struct Reported {
 
 /// Returns the highest slot `s` such that all votes in `commit + 1..=s` have the same ballot.
 /// Returns `commit` if the log has no uncommitted slot.
-fn end_of_run(state: &State<Register>) -> Slot {
+fn end_of_run<M: StateMachine>(state: &State<M>) -> Slot {
     let first = state.log.ballot(state.commit + 1);
     let slots = state.commit + 1..=state.log.last();
     let same = slots.take_while(|slot| state.log.ballot(*slot) == first);
     same.last().unwrap_or(state.commit)
 }
 
-fn recorded(state: Option<&State<Register>>, server: ProcessId) -> Reported {
+fn recorded<M: StateMachine>(state: Option<&State<M>>, server: ProcessId) -> Reported {
     (state.and_then(candidate)).map_or_else(Reported::default, |it| Reported {
         received: it.received[server],
         shared: it.shared[server],
@@ -41,7 +41,7 @@ fn recorded(state: Option<&State<Register>>, server: ProcessId) -> Reported {
 
 /// A server may split its promise over several messages. Returns how much of `server`'s promise has
 /// reached the candidate by the end of `step`.
-pub(super) fn reported(step: &Step<'_>, server: ProcessId) -> Reported {
+pub(super) fn reported<M: StateMachine>(step: &Step<'_, M>, server: ProcessId) -> Reported {
     let (old, run) = (recorded(in_ballot(step), server), end_of_run(step.before));
     let known = old.received.max(step.before.commit);
     match current_from(step, server) {
@@ -66,11 +66,11 @@ pub(super) fn reported(step: &Step<'_>, server: ProcessId) -> Reported {
     }
 }
 
-pub(super) fn is_elected(step: &Step<'_>) -> bool {
+pub(super) fn is_elected<M: StateMachine>(step: &Step<'_, M>) -> bool {
     leader(step.after).is_some() && in_ballot(step).and_then(leader).is_none()
 }
 
-pub(super) fn names_its_votes(step: &Step<'_>) -> bool {
+pub(super) fn names_its_votes<M: StateMachine>(step: &Step<'_, M>) -> bool {
     let (state, log) = (step.after, &step.after.log);
     step.sent().all(|(to, message)| match message {
         Message::PrepareHolding { held, .. } | Message::RequestPreVoteHolding { held, .. } => {
@@ -88,7 +88,7 @@ pub(super) fn names_its_votes(step: &Step<'_>) -> bool {
     })
 }
 
-pub(super) fn counts_promises(step: &Step<'_>, servers: u16) -> bool {
+pub(super) fn counts_promises<M: StateMachine>(step: &Step<'_, M>, servers: u16) -> bool {
     let is_justified = |server| {
         let (own, most) = (recorded(Some(step.after), server), reported(step, server));
         own.received <= most.received
@@ -101,7 +101,7 @@ pub(super) fn counts_promises(step: &Step<'_>, servers: u16) -> bool {
         && (!announces || is_quorum(servers, |server| reported(step, server).is_complete))
 }
 
-pub(super) fn adopts_highest_votes(step: &Step<'_>) -> bool {
+pub(super) fn adopts_highest_votes<M: StateMachine>(step: &Step<'_, M>) -> bool {
     let after = step.after;
     let (adopted, own_ballot) = match (candidate(after), leader(after)) {
         (Some(candidate), _) => (&candidate.adopted, None),

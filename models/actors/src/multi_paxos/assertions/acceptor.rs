@@ -2,13 +2,13 @@
 
 use quorate::multi_paxos::{Ballot, Durable, Log, Message, MultiPaxos, Slot};
 use quorate::protocol::{DiskState, Effect, Input, Protocol};
-use quorate::replicated_log::Register;
+use quorate::replicated_log::StateMachine;
 
 use super::{
     Step, backed_from, current, current_from, has_run, has_value, indexed, leader, old_log,
 };
 
-pub(super) fn reports_its_votes(step: &Step<'_>) -> bool {
+pub(super) fn reports_its_votes<M: StateMachine>(step: &Step<'_, M>) -> bool {
     let log = &step.after.log;
     step.sent().all(|(to, message)| {
         let Message::Promise {
@@ -34,8 +34,11 @@ pub(super) fn reports_its_votes(step: &Step<'_>) -> bool {
     })
 }
 
-pub(super) fn accepts_only_proposals(step: &Step<'_>) -> bool {
+pub(super) fn accepts_only_proposals<M: StateMachine>(step: &Step<'_, M>) -> bool {
     let (old, promised) = (old_log(step), step.after.promised);
+    if *old == step.after.log {
+        return true;
+    }
     let mut new = (step.after.log.votes()).filter(|vote| !old.votes().any(|it| it == *vote));
     new.all(|vote @ (slot, ballot, _)| {
         let is_proposed = match current(step) {
@@ -51,7 +54,7 @@ pub(super) fn accepts_only_proposals(step: &Step<'_>) -> bool {
     })
 }
 
-pub(super) fn keeps_votes(step: &Step<'_>) -> bool {
+pub(super) fn keeps_votes<M: StateMachine>(step: &Step<'_, M>) -> bool {
     let (old, log) = (old_log(step), &step.after.log);
     let mut later = old.votes().filter(|(slot, ..)| *slot > log.before());
     later.all(|(slot, ballot, _)| log.ballot(slot) >= Some(ballot))
@@ -64,11 +67,11 @@ pub(super) fn keeps_votes(step: &Step<'_>) -> bool {
 ///
 /// The assertion must remain true after a restart, which loses the commit index in memory. A slot
 /// therefore counts as committed only up to `log.committed()`, the commit index on disk.
-fn covers(log: &Log<u8>, through: Slot, ballot: Ballot) -> bool {
+fn covers<C>(log: &Log<C>, through: Slot, ballot: Ballot) -> bool {
     has_run(log, log.committed(), through, ballot)
 }
 
-pub(super) fn acknowledges_truthfully(step: &Step<'_>) -> bool {
+pub(super) fn acknowledges_truthfully<M: StateMachine>(step: &Step<'_, M>) -> bool {
     let (log, promised) = (&step.after.log, step.after.promised);
     step.sent().all(|(to, response)| {
         let (proposed, asked) = match current_from(step, to) {
@@ -108,7 +111,7 @@ pub(super) fn acknowledges_truthfully(step: &Step<'_>) -> bool {
 ///
 /// `Effect::Append` writes a record without syncing the disk. `Effect::Persist` is a forced write:
 /// it makes its own record and all earlier records durable.
-pub(super) fn forces_first(step: &Step<'_>, paxos: &MultiPaxos<Register>) -> bool {
+pub(super) fn forces_first<M: StateMachine>(step: &Step<'_, M>, paxos: &MultiPaxos<M>) -> bool {
     let mut written = match step.input {
         Input::Start(disk) => disk.clone(),
         _ => paxos.durable(step.before),
@@ -138,7 +141,7 @@ pub(super) fn forces_first(step: &Step<'_>, paxos: &MultiPaxos<Register>) -> boo
     are_backed && (forced.promised, &stored.snapshot) == (after.promised, &after.snapshot)
 }
 
-fn is_backed(message: &Message<Register>, disk: &Durable<Register>) -> bool {
+fn is_backed<M: StateMachine>(message: &Message<M>, disk: &Durable<M>) -> bool {
     match *message {
         Message::PreVote { .. } => true,
         Message::Accepted {
