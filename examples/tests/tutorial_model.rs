@@ -92,6 +92,39 @@ fn without_retransmissions_the_nodes_never_agree() {
     assert_eq!(violated(&report).name, "all nodes agree");
 }
 
+/// Checks the assertion that the page shows.
+fn with_assertion(protocol: HighWater) -> CheckReport {
+    use quorate::protocol::Effect;
+    ProtocolModel::new(protocol)
+        .request(ProcessId(0), 7)
+        .asserting("a new mark is forced", |step| {
+            let forces = |effect: &Effect<_>| matches!(effect, Effect::Persist(_));
+            let is_raised = step.received().is_some() && step.after.mark > step.before.mark;
+            !is_raised || step.effects.iter().any(forces)
+        })
+        .check()
+        .check()
+}
+
+#[test]
+fn an_assertion_finds_a_missing_sync_at_its_step_and_without_a_crash() {
+    let (_, listing) = PAGE.split_once("\n.asserting(").unwrap();
+    let source = include_str!("tutorial_model.rs");
+    for line in listing.lines().take_while(|it| *it != "```") {
+        source.assert_contains(line.trim());
+    }
+    assert_eq!(with_assertion(HighWater).properties[0].holds, Some(true));
+
+    let mut faulty = HighWater;
+    faulty.effects = Some(|_, _, effects| unforced(effects, |_| true));
+    let report = with_assertion(faulty);
+    let property = violated(&report);
+    assert_eq!(property.name, "a new mark is forced");
+    let steps = &property.counterexample.as_ref().unwrap().steps;
+    assert_eq!(steps.len(), 2, "{steps:?}");
+    steps[1].action.assert_contains("receives Raise(7)");
+}
+
 #[test]
 fn a_request_that_is_not_admitted_has_no_effect() {
     let report = ProtocolModel::new(HighWater)
