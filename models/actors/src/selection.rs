@@ -22,6 +22,7 @@ use crate::settings::LogSettings;
 use crate::spawn::Cluster;
 use crate::{multi_paxos, paxos, raft, two_phase_commit};
 
+mod assertions;
 mod disks;
 mod lines;
 mod own_rules;

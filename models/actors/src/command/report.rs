@@ -13,6 +13,7 @@ use quorate_checker::report::{
 };
 
 use super::notation;
+use crate::assertions;
 use crate::selection::Model;
 
 /// The column at which the names of properties begin.
@@ -91,12 +92,12 @@ pub fn print_findings(model: &Model, report: &Report, detailed: Detail) {
                 && is_plain(next)
                 && (one.holds, &one.reason) == (next.holds, &next.reason)
         }) {
-            let names =
-                alike
-                    .iter()
-                    .map(|it| it.name)
-                    .join(if wanted == "safety" { ", " } else { "; " });
-            let property = alike[0];
+            let (property, names) = (alike[0], Vec::from_iter(alike.iter().map(|it| it.name)));
+            let names = if wanted == "safety" && is_plain(property) {
+                safety_in_words(model, &names, detailed.is_verbose)
+            } else {
+                names.join("; ")
+            };
             let is_expected = property.outcome() == Outcome::AsExpected;
             print_verdict(property, &names, is_expected);
             match &property.counterexample {
@@ -141,6 +142,21 @@ pub fn print_findings(model: &Model, report: &Report, detailed: Detail) {
     }
 }
 
+/// Lists safety properties. The assertions are many, so only a verbose report names them.
+pub fn safety_in_words(model: &Model, names: &[&'static str], is_verbose: bool) -> String {
+    let known = model.assertions();
+    let (asserted, mut words): (Vec<&str>, Vec<&str>) =
+        names.iter().partition(|name| known.contains(name));
+    let summary = match asserted[..] {
+        [] => return words.join(", "),
+        [only] => only.to_owned(),
+        _ if is_verbose => format!("these assertions on each step: {}", asserted.join("; ")),
+        _ => format!("{} assertions on each step", asserted.len()),
+    };
+    words.push(&summary);
+    words.join(", ")
+}
+
 fn print_comparison(comparison: &PropertyReport) {
     let (mark, remark) = match comparison.holds {
         Some(true) => (style("✓").green(), ""),
@@ -153,7 +169,7 @@ fn print_comparison(comparison: &PropertyReport) {
 pub fn print_report(model: &Model, report: &Report, detailed: Detail) {
     print_findings(model, report, detailed);
     if report.outcome() == Outcome::NotAsExpected {
-        print_undecided(report);
+        print_undecided(model, report);
     }
     // A counterexample stands whatever else the search has assumed.
     if detailed.is_verbose || !report.shows_bug() {
@@ -178,12 +194,19 @@ pub fn counterexample_shown(report: &Report) -> Option<&PropertyReport> {
 }
 
 /// Names the properties that a violation has left without a verdict.
-fn print_undecided(report: &Report) {
+fn print_undecided(model: &Model, report: &Report) {
     let properties = report.properties.iter();
     let undecided = properties.filter(|it| it.holds.is_none() && kind(it.kind) != "reduction");
-    let names = undecided.map(|it| it.name).join("; ");
+    let known = model.assertions();
+    let (asserted, mut names): (Vec<&str>, Vec<&str>) = undecided
+        .map(|it| it.name)
+        .partition(|name| known.contains(name));
+    let summary = safety_in_words(model, &asserted, false);
+    if !asserted.is_empty() {
+        names.push(&summary);
+    }
     if !names.is_empty() {
-        item("? undecided", &names);
+        item("? undecided", &names.join("; "));
     }
 }
 
@@ -243,6 +266,12 @@ fn print_verdict(property: &PropertyReport, names: &str, is_expected: bool) {
     lines.for_each(|line| detail(&line));
 }
 
+/// The effects of a run's last step, which are what an assertion has read.
+fn last_effects(run: &RunReport) -> Vec<String> {
+    let events = run.steps.last().into_iter().flat_map(|step| &step.events);
+    events.map(|event| format!("       {event}")).collect()
+}
+
 /// A counterexample, followed by the reason why it violates its property.
 fn narration(
     model: &Model,
@@ -263,6 +292,9 @@ fn narration(
     }
     let mut lines = if is_verbose {
         run.narrated()
+    } else if property.reason.iter().any(|it| it == assertions::REASON) {
+        let (actions, states) = (run.actions(), listed("Final state:", [run.final_state()]));
+        [actions, last_effects(run), states].concat()
     } else if property.expected && run.cycle.is_none() {
         [run.actions(), listed("Final state:", [run.final_state()])].concat()
     } else {

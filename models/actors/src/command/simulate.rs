@@ -15,7 +15,7 @@ use quorate_checker::{Progress, Walks};
 use serde_json::Value;
 
 use super::check::Search;
-use super::report::{Detail, detail, item, print_findings};
+use super::report::{Detail, detail, item, print_findings, safety_in_words};
 use crate::selection::{Flags, Model, OwnRules, Simulation, Tally};
 use crate::{paxos, two_phase_commit};
 
@@ -223,7 +223,7 @@ impl Job {
         };
         match &tally.violation {
             Some(report) => print_findings(&self.simulation.model, report, detailed),
-            None => self.print_counts(tally),
+            None => self.print_counts(tally, is_verbose),
         }
         for (disks, &walks) in &tally.disks {
             let share = format!(
@@ -257,8 +257,9 @@ impl Job {
         }
     }
 
-    fn print_counts(&self, tally: &Tally) {
-        item("≈ safety", &tally.invariants.join(", "));
+    fn print_counts(&self, tally: &Tally, is_verbose: bool) {
+        let safety = safety_in_words(&self.simulation.model, &tally.invariants, is_verbose);
+        item("≈ safety", &safety);
         for (name, goal) in &tally.goals {
             item(
                 if goal.unreached == 0 {
