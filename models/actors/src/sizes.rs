@@ -6,55 +6,16 @@
 pub const TWO_PARTICIPANTS: &str = "--participants=2 --lost-writes=lazy";
 /// The models and sizes whose searches in the default run lose lazy writes without a flag for that.
 pub const WITH_LOST_WRITES: [(&str, &str); 2] = [("2pc", ""), ("paxos", "")];
-pub const TWO_TRANSACTIONS: &str = "--participants=2 --transactions=2";
 pub const THREE_TRANSACTIONS: &str = "--participants=1 --transactions=3 --restarts=0";
-pub const COOPERATIVE: &str = "--participants=2 --transactions=2 --cooperative";
-/// A proposer gets a promise for its earlier ballot.
-pub const TWO_BALLOTS: &str = "--acceptors=2 --ballots=2";
 pub const THREE_PROPOSERS: &str = "--proposers=3";
-/// Majorities would hide a process that uses the quorums of the other phase.
-pub const SMALL_PHASE_1: &str = "--acceptors=2 --quorums=1,2 --lost-writes=lazy";
-pub const SMALL_PHASE_2: &str = "--acceptors=2 --quorums=2,1 --lost-writes=lazy";
 /// Two quorums of phase 2 can be disjoint.
 pub const FLEXIBLE_QUORUMS: &str = "--acceptors=4 --quorums=3,2";
 pub const TWO_LEARNERS: &str = "--acceptors=2 --learners=2 --more-requests --early-timers";
 
-/// Each size with each of its numbers of servers, and with lost writes. A result has the flags and
-/// the approximate processor seconds.
-macro_rules! with_servers {
-    ($($size:literal: $($servers:literal in $seconds:literal),+;)+) => {
-        [$($((concat!($size, " --servers=", $servers, " --lost-writes=lazy"), $seconds)),+),+]
-    };
-}
+// Both logs
 
-/// A log's model and its scenarios with one and two servers, and the given further sizes.
-macro_rules! small_clusters {
-    ($($further:tt)+) => {
-        with_servers! {
-            "--deployed": 1 in 0.1, 2 in 0.6;
-            "--scenario=reads --live": 1 in 0.1, 2 in 0.4;
-            "--scenario=retries --live": 1 in 0.1, 2 in 0.4;
-            "--scenario=snapshots --late-messages --live": 1 in 0.1, 2 in 0.6;
-            "--scenario=transfer --live": 2 in 0.2;
-            $($further)+
-        }
-    };
-}
-
-pub const SMALL_RAFT: [(&str, f32); 14] = small_clusters! {
-    "--scenario=eviction --live": 1 in 0.2;
-    // Liveness with two servers and two clients takes several seconds, so `--deep` has that.
-    "--scenario=eviction": 2 in 0.1;
-    "--scenario=eviction --clients=wow --live": 2 in 0.2;
-    "--scenario=membership --owners=1 --compacting=0 --live": 1 in 0.2, 2 in 1.5;
-};
-pub const SMALL_MULTI_PAXOS: [(&str, f32); 11] = small_clusters! {
-    "--scenario=eviction --live": 1 in 0.2, 2 in 0.8;
-};
-/// The first size of both lists.
-pub const SOLE_VOTER: &str = SMALL_RAFT[0].0;
-/// The second size of both lists.
-pub const TWO_DEPLOYED_SERVERS: &str = SMALL_RAFT[1].0;
+pub const SOLE_VOTER: &str = "--deployed --servers=1 --lost-writes=lazy";
+pub const TWO_DEPLOYED_SERVERS: &str = "--deployed --servers=2 --lost-writes=lazy";
 
 /// A size with each single broken link among three servers.
 macro_rules! with_each_link {
@@ -195,6 +156,9 @@ pub mod scenarios {
         "--scenario=transfer --servers=4 --absent=4",
         "--scenario=transfer --owners=1,2,1",
         "--scenario=transfer --live",
+        "--scenario=transfer --owners=1 --early-timers --heartbeat-milliseconds=600",
+        "--scenario=membership --clients=wr --next-voters=2,3 --compacting=0 --absent=0",
+        "--scenario=membership --compacting=0 --owners=1 --live",
         "--scenario=membership --compacting=0 --absent=0",
         "--scenario=membership --compacting=0 --clients=wr",
         "--scenario=membership --compacting=0 --owners=1,2,4",
@@ -207,9 +171,6 @@ pub mod scenarios {
     /// A leader gets a response to a round of its earlier term.
     pub const LEADS_AGAIN: &str = "--scenario=reads --servers=2 --clients=r --owners=1,1";
     pub const TWO_READS: &str = "--scenario=reads --clients=rwr";
-    /// The summary checks this size's safety after stabilisation too.
-    pub const LIVE_READS: &str = "--scenario=reads --clients=wr --owners=1 --live";
-    pub const LIVE_ELECTION: &str = "--scenario=reads --clients=w --absent=3 --live";
     pub const RETRIES: &str = "--scenario=retries";
     pub const LATE_RETRIES: &str = "--scenario=retries --clients=ww --absent=3";
     pub const STRANGER: &str = "--scenario=retries --servers=2 --owners=1 --copies=1 --stranger";
@@ -235,29 +196,20 @@ pub mod scenarios {
     /// A candidate gets a keep-alive for a promise that has a chosen value.
     pub const SLOW_LINKS: &str = "--scenario=reads --clients=w --keep-alives";
     pub const TRANSFER: &str = "--scenario=transfer";
-    /// A leader counts heartbeats until it aborts a transfer. With this interval, one is enough.
-    pub const ABORTED_TRANSFER: &str =
-        "--scenario=transfer --owners=1 --early-timers --heartbeat-milliseconds=600";
     pub const LIVE_TRANSFER: &str = "--scenario=transfer --owners=1 --absent=2 --live";
     pub const TWO_WRITERS: &str = "--scenario=reads --clients=w,wr --owners=1";
-    pub const BATCHES: &str = "--scenario=reads --clients=wr,wr --batches --absent=3";
     pub const UNSYNCED_SNAPSHOTS: &str = "--scenario=snapshots --absent=3 --lost-writes=all";
     /// A candidate of Multi-Paxos fetches an acceptor's snapshot, and the acceptor crashes.
     pub const FETCHED_SNAPSHOT: &str = "--scenario=snapshots --clients=w --lost-writes=lazy";
-    pub const MEMBERSHIP_WITH_CLIENT: &str =
-        "--scenario=membership --clients=wr --next-voters=2,3 --compacting=0 --absent=0";
     pub const MEMBERSHIP: &str = "--scenario=membership";
     pub const REMOVAL: &str = "--scenario=membership --next-voters=1,2 --compacting=0 --absent=0";
     /// A sole voter is replaced by a learner that lags, and may campaign after its removal.
     pub const CARELESS: &str = "--scenario=membership --servers=1 --owners=1,1 --compacting=0 \
                                 --lag=1 --invalid-changes";
-    pub const GROWTH: &str = "--scenario=membership --servers=1 --next-voters=1,2 --clients=wr \
-                              --owners=1 --compacting=0 --absent=0 --live";
     pub const REPLACED_SOLE_VOTER: &str =
         "--scenario=membership --servers=1 --clients=wr --compacting=0";
     /// A sole voter adds a server that never starts.
     pub const ABSENT_LEARNER: &str = "--scenario=membership --servers=1 --next-voters=1,2 \
                                       --clients=w --owners=1 --compacting=0 --absent=2 --live";
     pub const LATE_MESSAGES: &str = "--scenario=snapshots --owners=1 --late-messages";
-    pub const LIVE_MEMBERSHIP: &str = "--scenario=membership --compacting=0 --owners=1 --live";
 }

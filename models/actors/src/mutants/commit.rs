@@ -8,6 +8,7 @@ use quorate::two_phase_commit::{
 };
 
 use super::{Code, Mutant, with_constant, with_rule};
+use crate::selection::pairs;
 use crate::sizes;
 use crate::two_phase_commit::TwoPhaseCommit;
 
@@ -229,7 +230,7 @@ fn participant() -> Mutants {
             "a vote, decision, acknowledgement or inquiry states its sender's status",
             "a peer in doubt answers an inquiry with Commit",
         )
-        .at(sizes::COOPERATIVE),
+        .at(pairs::of_commit("transactions,cooperative")),
         with_rule!(
             Rules,
             fn answer_peer(&self, standing: Standing) -> Option<Decision> {
@@ -244,7 +245,7 @@ fn participant() -> Mutants {
             "agreement",
             "a peer in doubt answers an inquiry with Abort",
         )
-        .at(sizes::COOPERATIVE),
+        .at(pairs::of_commit("transactions,cooperative")),
         Bug::forgetting(|timer| matches!(timer, Timer::Inquire(_)))
             .named(
                 "no-inquiry",

@@ -5,6 +5,7 @@ use quorate::raft::{Configuration, Index, Position, Purpose, Role, StateMachine,
 use quorate::{multi_paxos, paxos, raft};
 
 use super::{Code, MultiPaxos, Mutant, Raft, SETTLES, with_constant, with_rule};
+use crate::selection::pairs;
 use crate::sizes;
 
 pub fn paxos<V: quorate::protocol::Data>() -> Vec<Mutant<super::PaxosOn<V>, dyn paxos::Rules>> {
@@ -28,7 +29,7 @@ pub fn paxos<V: quorate::protocol::Data>() -> Vec<Mutant<super::PaxosOn<V>, dyn 
                 "agreement",
                 "a proposer counts a promise for its earlier ballot",
             )
-            .at(sizes::TWO_BALLOTS),
+            .at(pairs::of_paxos("rivals,retries")),
     ]
 }
 

@@ -10,6 +10,7 @@ use quorate::raft::{
 
 use super::scenarios::{ADVANCES, AGREE, CATCHES_UP, LINEARIZABLE, QUORUM, RESPONDS};
 use super::{Code, Mutant, with_constant, with_rule};
+use crate::selection::pairs;
 use crate::service::membership::{self, memberships};
 use crate::sizes::scenarios as sizes;
 
@@ -65,7 +66,7 @@ fn changes<M: StateMachine>() -> Mutants<M> {
             CATCHES_UP,
             "a new leader does not leave the joint membership",
         )
-        .at(sizes::LIVE_MEMBERSHIP),
+        .at(pairs::of_logs("liveness,removed-leader")),
         with_rule!(
             raft::Rules,
             fn after_catch_up(&self, membership: Membership) -> Membership {
@@ -244,7 +245,7 @@ fn quorums<M: StateMachine>() -> Mutants<M> {
             CATCHES_UP,
             "an outgoing voter's vote does not count in a joint configuration",
         )
-        .at(sizes::LIVE_MEMBERSHIP),
+        .at(pairs::of_logs("liveness,removed-leader")),
     ]
 }
 
@@ -294,7 +295,7 @@ fn roles<M: StateMachine>() -> Mutants<M> {
                 CATCHES_UP,
                 "a leader stays in office after its removal is committed",
             )
-            .at(sizes::LIVE_MEMBERSHIP),
+            .at(pairs::of_logs("liveness,removed-leader")),
         with_constant!(raft::Rules, fn hears_candidates(bool) -> bool = true)
             .named(
                 "hears-removed-servers",

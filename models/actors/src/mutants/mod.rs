@@ -8,6 +8,7 @@ use quorate::{multi_paxos, paxos, raft};
 
 pub use crate::adapter::Code;
 use crate::adapter::code::{Amend, Asserted, Checkpoint, Retime, Tamper};
+use crate::selection::pairs;
 
 use crate::paxos::Paxos;
 use crate::service::{Replicated, Tagged, Versioned};
@@ -322,7 +323,7 @@ pub fn two_phase_commit() -> Vec<Mutant<TwoPhaseCommit, dyn tpc::Rules>> {
                 "stability",
                 "a participant treats a transaction that it has forgotten as a new one",
             )
-            .at(crate::sizes::TWO_TRANSACTIONS),
+            .at(pairs::of_commit("transactions,second-restart")),
         with_rule!(
             tpc::Rules,
             fn retired(&self, id: tpc::TransactionId, watermark: tpc::TransactionId) -> bool {
@@ -334,7 +335,7 @@ pub fn two_phase_commit() -> Vec<Mutant<TwoPhaseCommit, dyn tpc::Rules>> {
             "only decided transactions are retired",
             "a participant also refuses the oldest transaction that is still in progress",
         )
-        .at(crate::sizes::TWO_TRANSACTIONS),
+        .at(pairs::of_commit("transactions,second-restart")),
         Code::tampering(presume_abort).with_amend(forget_vote).named(
             "forgets-its-no",
             "a No vote aborts",
@@ -346,7 +347,7 @@ pub fn two_phase_commit() -> Vec<Mutant<TwoPhaseCommit, dyn tpc::Rules>> {
                 "agreement",
                 "a participant forgets a commit that a peer may still ask about",
             )
-            .at(crate::sizes::COOPERATIVE),
+            .at(pairs::of_commit("transactions,cooperative")),
         Code::<TwoPhaseCommit, _>::tampering(|state, input| {
             if let (tpc::State::Participant(own), Input::Receive { message, .. }) = (state, input)
                 && let tpc::Message::Prepare { retired_below, .. } = message
@@ -367,7 +368,7 @@ pub fn two_phase_commit() -> Vec<Mutant<TwoPhaseCommit, dyn tpc::Rules>> {
                 "a participant blocks only if all do",
                 "a participant does not answer a peer in doubt",
             )
-            .at(crate::sizes::COOPERATIVE),
+            .at(pairs::of_commit("transactions,cooperative")),
     ];
     all.extend(commit::all());
     all.extend(timers::two_phase_commit());

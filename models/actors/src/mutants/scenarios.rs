@@ -14,6 +14,8 @@ use quorate::{multi_paxos, raft};
 use super::wrong_rules::{self as wrong, wrong_rule};
 use super::{Code, Mutant, with_constant};
 use crate::alarms::NO_ALARM;
+use crate::raft::assertions::names;
+use crate::selection::pairs;
 use crate::service::{self, Log, Replicated, Versioned};
 use crate::sizes::scenarios as sizes;
 
@@ -273,14 +275,14 @@ where
                 RESPONDS,
                 "a leader drops the retry of an applied command, and sends no cached reply",
             )
-            .at(sizes::LIVE_READS),
+            .at(pairs::of_logs("reads,liveness")),
         Code::tampering(campaigns_once::<L>)
             .named(
                 "campaigns-once",
                 RESPONDS,
                 "a candidate whose election has failed never begins another",
             )
-            .at(sizes::LIVE_ELECTION),
+            .at(pairs::of_logs("elections,liveness")),
         Code::tampering(reopens_session::<L>)
             .named(
                 "reopens-evicted-sessions",
@@ -336,7 +338,7 @@ where
                 LINEARIZABLE,
                 "the two commands of one request are logged under each other's session",
             )
-            .at(sizes::BATCHES),
+            .at(pairs::of_logs("reads,batches")),
         Code::tampering(confuses_sessions::<L>)
             .named(
                 "confuses-sessions",
@@ -372,7 +374,7 @@ macro_rules! shared_rules {
                     RESPONDS,
                     "a leader answers a read only after another read, which retries would hide",
                 )
-                .at(sizes::LIVE_READS),
+                .at(pairs::of_logs("reads,liveness")),
             <$code>::overriding(wrong::AppliesAgain::RULE, &wrong::AppliesAgain)
                 .named("applies-again", ONCE, "a retried command is applied again")
                 .at(sizes::RETRIES),
@@ -564,10 +566,10 @@ pub fn raft_on<M: StateMachine>() -> Vec<Mutant<super::Raft<M>, dyn raft::Rules>
         )
         .named(
             "transfer-skips-log-check",
-            "Leader Completeness",
+            names::VOTES,
             "votes in a leadership transfer skip the comparison of logs",
         )
-        .at(sizes::ABORTED_TRANSFER),
+        .at(pairs::of_logs("transfer,heartbeats")),
     ]);
     all.extend(super::raft_bugs::of_service());
     all
@@ -602,17 +604,17 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
         Own::overriding(ReadsAloneWhileJoint::RULE, &ReadsAloneWhileJoint)
             .named(
                 "reads-alone-while-joint",
-                LINEARIZABLE,
+                names::READS,
                 "during a joint membership, a leader serves reads without confirming that it leads",
             )
-            .at(sizes::MEMBERSHIP_WITH_CLIENT),
+            .at(pairs::of_logs("reads,removed-leader")),
         Own::overriding(SoleVoterDecides::RULE, &SoleVoterDecides)
             .named(
                 "sole-voter-decides",
                 QUORUM,
                 "the only old voter commits a joint membership without the new voters",
             )
-            .at(sizes::GROWTH),
+            .at(pairs::of_logs("liveness,new-member")),
         Own::overriding(SoleVoterReadsAlone::RULE, &SoleVoterReadsAlone)
             .named(
                 "sole-voter-reads-alone",
@@ -764,7 +766,7 @@ pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
                 QUORUM,
                 "the target of a transfer counts TimeoutNow as the leader's promise",
             )
-            .at(sizes::ABORTED_TRANSFER),
+            .at(pairs::of_logs("transfer,heartbeats")),
         Own::tampering(ignores_votes_after_snapshot)
             .named(
                 "ignores-votes-after-a-snapshot",

@@ -8,6 +8,7 @@ use quorate::paxos::{
 use quorate::protocol::{Data, Effect, Input, ProcessId, ProcessSet};
 
 use super::{Code, DECIDES, Mutant, PaxosOn, with_constant, with_rule};
+use crate::selection::pairs;
 use crate::sizes;
 
 type Bug<V> = Code<PaxosOn<V>, dyn Rules>;
@@ -31,7 +32,7 @@ fn acceptor<V: Data>() -> Mutants<V> {
             DECIDES,
             "an acceptor rejects the ballot it promised",
         )
-        .at(sizes::SMALL_PHASE_2),
+        .at(pairs::of_paxos("rivals,small-phase-2")),
         with_rule!(
             Rules,
             fn accepts(&self, _: Option<Ballot>, accepted: Option<Ballot>, ballot: Ballot) -> bool {
@@ -43,14 +44,14 @@ fn acceptor<V: Data>() -> Mutants<V> {
             "agreement",
             "an acceptor checks its last accepted ballot instead of its promise",
         )
-        .at(sizes::SMALL_PHASE_2),
+        .at(pairs::of_paxos("rivals,small-phase-2")),
         with_constant!(Rules, fn accepts(Option<Ballot>, Option<Ballot>, Ballot) -> bool = true)
             .named(
                 "accepts-anything",
                 "an acceptor's response states its promise and its vote",
                 "an acceptor accepts every proposal",
             )
-            .at(sizes::SMALL_PHASE_2),
+            .at(pairs::of_paxos("rivals,small-phase-2")),
         with_rule!(
             Rules,
             fn promises(&self, promised: Option<Ballot>, _: Ballot) -> bool {
@@ -62,7 +63,7 @@ fn acceptor<V: Data>() -> Mutants<V> {
             DECIDES,
             "an acceptor makes only one promise",
         )
-        .at(sizes::SMALL_PHASE_2),
+        .at(pairs::of_paxos("rivals,small-phase-2")),
         with_rule!(
             Rules,
             fn promises(&self, _: Option<Ballot>, _: Ballot) -> bool {
@@ -77,7 +78,7 @@ fn acceptor<V: Data>() -> Mutants<V> {
             "promises never decrease",
             "a late Prepare lowers an acceptor's promise",
         )
-        .at(sizes::SMALL_PHASE_2),
+        .at(pairs::of_paxos("rivals,small-phase-2")),
         with_rule!(
             Rules,
             fn promised(
@@ -97,7 +98,7 @@ fn acceptor<V: Data>() -> Mutants<V> {
             "agreement",
             "an acceptor does not record its promise",
         )
-        .at(sizes::SMALL_PHASE_2),
+        .at(pairs::of_paxos("rivals,small-phase-2")),
         with_rule!(
             Rules,
             fn promised(
@@ -125,7 +126,7 @@ fn acceptor<V: Data>() -> Mutants<V> {
                 "agreement",
                 "a promise omits the accepted value",
             )
-            .at(sizes::SMALL_PHASE_2),
+            .at(pairs::of_paxos("rivals,small-phase-2")),
     ]
 }
 
@@ -150,14 +151,14 @@ fn proposer<V: Data + Default>() -> Mutants<V> {
             "a Prepare has a ballot of its sender's own, which is never used again",
             "proposers share ballot numbers",
         )
-        .at(sizes::SMALL_PHASE_2),
+        .at(pairs::of_paxos("rivals,small-phase-2")),
         with_constant!(Rules, fn gives_up(Option<Ballot>, Ballot) -> bool = true)
             .named(
                 "gives-up-for-earlier-ballots",
                 "a proposer gives up only a rejected ballot",
                 "a stale rejection makes a proposer abandon its current ballot",
             )
-            .at(sizes::TWO_BALLOTS),
+            .at(pairs::of_paxos("rivals,retries")),
         with_rule!(
             Rules,
             fn adopts(&self, held: Option<Ballot>, _: Ballot, _: usize) -> bool {
@@ -184,7 +185,7 @@ fn proposer<V: Data + Default>() -> Mutants<V> {
             "agreement",
             "a proposer adopts a value only if the first promise reports one",
         )
-        .at(sizes::SMALL_PHASE_2),
+        .at(pairs::of_paxos("rivals,small-phase-2")),
         Bug::<V>::rewriting(|_, _, mut effects| {
             for effect in &mut effects {
                 if let Effect::Send { message, .. } = effect
@@ -200,21 +201,21 @@ fn proposer<V: Data + Default>() -> Mutants<V> {
             "validity",
             "a proposer sends an empty value in phase 2",
         )
-        .at(sizes::SMALL_PHASE_2),
+        .at(pairs::of_paxos("rivals,small-phase-2")),
         Bug::<V>::forgetting(|timer| *timer == Timer::Resend)
             .named(
                 "never-resends",
                 DECIDES,
                 "a proposer never resends lost messages",
             )
-            .at(sizes::SMALL_PHASE_2),
+            .at(pairs::of_paxos("rivals,small-phase-2")),
         Bug::<V>::forgetting(|timer| *timer == Timer::Campaign)
             .named(
                 "never-campaigns-again",
                 DECIDES,
                 "a rejected proposer never tries again",
             )
-            .at(sizes::SMALL_PHASE_2),
+            .at(pairs::of_paxos("rivals,small-phase-2")),
         Bug::<V>::rewriting(|_, after, mut effects| {
             if let State::Proposer(_) = after {
                 effects.retain(|it| !matches!(it, Effect::Emit(Output::Chosen(_))));
@@ -226,7 +227,7 @@ fn proposer<V: Data + Default>() -> Mutants<V> {
             "a process reports the value that it knows",
             "a proposer does not tell its application which value is chosen",
         )
-        .at(sizes::SMALL_PHASE_2),
+        .at(pairs::of_paxos("rivals,small-phase-2")),
     ]
 }
 
@@ -238,14 +239,14 @@ fn learner<V: Data>() -> Mutants<V> {
                 "a decision rests on a quorum of equal votes",
                 "a learner adds up votes from different ballots",
             )
-            .at(sizes::SMALL_PHASE_1),
+            .at(pairs::of_paxos("rivals,small-phase-1")),
         Bug::<V>::forgetting(|timer| *timer == Timer::Inquire)
             .named(
                 "never-inquires",
                 DECIDES,
                 "a learner never asks for a missed decision",
             )
-            .at(sizes::SMALL_PHASE_2),
+            .at(pairs::of_paxos("rivals,small-phase-2")),
     ]
 }
 
@@ -258,7 +259,7 @@ fn quorums<V: Data>() -> Mutants<V> {
             }
         )
         .named("skips-phase-1", "agreement", "a proposer skips phase 1")
-        .at(sizes::SMALL_PHASE_2),
+        .at(pairs::of_paxos("rivals,small-phase-2")),
         with_rule!(
             Rules,
             fn is_quorum(&self, quorums: &Quorums, _: Phase, acceptors: ProcessSet) -> bool {
@@ -270,7 +271,7 @@ fn quorums<V: Data>() -> Mutants<V> {
             "an Accept has the highest vote that a quorum has reported",
             "half of the acceptors count as a quorum",
         )
-        .at(sizes::SMALL_PHASE_2),
+        .at(pairs::of_paxos("rivals,small-phase-2")),
         with_rule!(
             Rules,
             fn is_quorum(&self, _: &Quorums, _: Phase, acceptors: ProcessSet) -> bool {
@@ -282,7 +283,7 @@ fn quorums<V: Data>() -> Mutants<V> {
             "agreement",
             "one acceptor counts as a quorum",
         )
-        .at(sizes::SMALL_PHASE_2),
+        .at(pairs::of_paxos("rivals,small-phase-2")),
         with_rule!(
             Rules,
             fn is_quorum(&self, _: &Quorums, _: Phase, acceptors: ProcessSet) -> bool {
@@ -306,21 +307,21 @@ fn disks<V: Data>() -> Mutants<V> {
                 "agreement",
                 "a restart loses an acceptor's promise",
             )
-            .at(sizes::SMALL_PHASE_2),
+            .at(pairs::of_paxos("rivals,small-phase-2")),
         Bug::<V>::recovering(|_, disk| disk.accepted = None)
             .named(
                 "restart-loses-accepted",
                 "agreement",
                 "a restart loses an acceptor's accepted value",
             )
-            .at(sizes::SMALL_PHASE_2),
+            .at(pairs::of_paxos("rivals,small-phase-2")),
         Bug::<V>::recovering(|_, disk| (disk.promised, disk.accepted) = (None, None))
             .named(
                 "restart-loses-both",
                 "agreement",
                 "a restart loses an acceptor's whole state",
             )
-            .at(sizes::SMALL_PHASE_2),
+            .at(pairs::of_paxos("rivals,small-phase-2")),
         Bug::<V>::recovering(|_, disk| disk.campaign = None)
             .named(
                 "restart-reuses-ballot",
@@ -336,7 +337,7 @@ fn disks<V: Data>() -> Mutants<V> {
             "agreement",
             "a promise is sent before it is durable",
         )
-        .at(sizes::SMALL_PHASE_2),
+        .at(pairs::of_paxos("rivals,lost-writes")),
         Bug::<V>::rewriting(|_, _, effects| {
             unforced(effects, |it| matches!(it, Record::Accepted { .. }))
         })
@@ -345,7 +346,7 @@ fn disks<V: Data>() -> Mutants<V> {
             "agreement",
             "an acceptance is sent before it is durable",
         )
-        .at(sizes::SMALL_PHASE_2),
+        .at(pairs::of_paxos("rivals,lost-writes")),
         Bug::<V>::rewriting(|_, _, effects| {
             unforced(effects, |it| matches!(it, Record::Campaign { .. }))
         })
@@ -354,7 +355,7 @@ fn disks<V: Data>() -> Mutants<V> {
             "a ballot, promise or vote is forced before it is sent",
             "a Prepare is sent before its ballot is durable",
         )
-        .at(sizes::SMALL_PHASE_2),
+        .at(pairs::of_paxos("rivals,small-phase-2")),
     ]
 }
 

@@ -7,6 +7,7 @@ use quorate::{multi_paxos, raft};
 
 use super::{Code, MultiPaxos, Mutant, Raft, with_rule};
 use crate::paxos::Paxos;
+use crate::selection::pairs;
 use crate::sizes;
 
 const SKIPS_SYNC: &str = "a sole voter commits its unsynced entries when the next command arrives";
@@ -24,7 +25,7 @@ pub fn paxos() -> Vec<Mutant<Paxos, dyn paxos::Rules>> {
             "agreement",
             "a value is chosen once a quorum of phase 1 has voted for it",
         )
-        .at(sizes::SMALL_PHASE_1),
+        .at(pairs::of_paxos("rivals,small-phase-1")),
         with_rule!(
             paxos::Rules,
             fn is_quorum(&self, quorums: &Quorums, _: Phase, acceptors: ProcessSet) -> bool {
@@ -36,7 +37,7 @@ pub fn paxos() -> Vec<Mutant<Paxos, dyn paxos::Rules>> {
             "agreement",
             "a proposer ends phase 1 once a quorum of phase 2 has promised",
         )
-        .at(sizes::SMALL_PHASE_2),
+        .at(pairs::of_paxos("rivals,small-phase-2")),
     ]
 }
 

@@ -32,6 +32,28 @@ fn row(model: &'static str, pair: Pair) -> Row {
     row
 }
 
+/// The flags of the pair with these `names`, such as `"reads,snapshots"`.
+fn size(model: &str, names: &str) -> &'static str {
+    let wanted = names.split_once(',').map(<[&str; 2]>::from);
+    let mut rows = Row::pairs().iter();
+    let row = rows.find(|row| row.model == model && row.features == wanted);
+    row.unwrap_or_else(|| panic!("{model} has no pair {names}"))
+        .flags
+}
+
+pub(crate) fn of_commit(names: &str) -> &'static str {
+    size("2pc", names)
+}
+
+pub(crate) fn of_paxos(names: &str) -> &'static str {
+    size("paxos", names)
+}
+
+/// Multi-Paxos has the sizes of Raft, except for those that change members.
+pub(crate) fn of_logs(names: &str) -> &'static str {
+    size("raft", names)
+}
+
 impl Row {
     /// One check for each pair of a protocol's features.
     pub fn pairs() -> &'static [Self] {

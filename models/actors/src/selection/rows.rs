@@ -113,16 +113,15 @@ impl Row {
 
     /// Whether safety is checked only before stabilisation, which is several times as fast.
     fn has_early_safety(&self) -> bool {
-        // With small quorums, a second value is often chosen only after stabilisation.
-        let late = [
-            "",
-            sizes::scenarios::LIVE_READS,
-            sizes::SMALL_PHASE_1,
-            sizes::SMALL_PHASE_2,
-        ];
-        let is_small_paxos =
-            self.model == "paxos" && self.flags.contains("--acceptors=2 --quorums");
-        !late.contains(&self.flags) && !is_small_paxos
+        // With small quorums, a second value is often chosen only after stabilisation. A client's
+        // timed retry, too, comes only then.
+        let is_late = match self.features {
+            Some(_) => {
+                self.flags.contains("--quorums") || self.features == Some(["reads", "liveness"])
+            }
+            None => self.flags.is_empty(),
+        };
+        !is_late
     }
 
     /// The model at this row's size.

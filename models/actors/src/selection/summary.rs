@@ -91,20 +91,6 @@ const fn each_link(model: &'static str, sizes: [&'static str; 9]) -> [Row; 9] {
     rows
 }
 
-const fn each_size<const N: usize>(
-    model: &'static str,
-    sizes: [(&'static str, f32); N],
-) -> [Row; N] {
-    let mut rows = [search(model, "", 0.0); N];
-    let mut index = 0;
-    while index < N {
-        let (flags, seconds) = sizes[index];
-        rows[index] = search(model, flags, seconds);
-        index += 1;
-    }
-    rows
-}
-
 const TWO_PHASE_COMMIT: Row = search("2pc", "", 6.0);
 const PAXOS: Row = search("paxos", "", 5.0);
 const SAFE_RAFT: Row = raft(sizes::FOUR_TERMS, 7.0);
@@ -300,7 +286,7 @@ const WRITTEN: &[Section] = &[
             Line {
                 mark: '✓',
                 text: "Safety: replies are linearizable. Separate checks cover reads, retries, \
-                       batches, sessions, snapshots and leadership transfers, with at most 1 election.",
+                       sessions, snapshots and leadership transfers, with at most 1 election.",
                 rows: &[
                     raft(scenarios::READS, 2.7),
                     multi_paxos(scenarios::READS, 11.0),
@@ -309,8 +295,6 @@ const WRITTEN: &[Section] = &[
                     raft(scenarios::LEADS_AGAIN, 0.1),
                     raft(scenarios::TWO_WRITERS, 0.6),
                     multi_paxos(scenarios::TWO_WRITERS, 0.3),
-                    raft(scenarios::BATCHES, 0.5),
-                    multi_paxos(scenarios::BATCHES, 3.0),
                     raft(scenarios::RETRIES, 0.7),
                     multi_paxos(scenarios::RETRIES, 1.7),
                     multi_paxos(scenarios::SLOW_LINKS, 0.2),
@@ -333,19 +317,13 @@ const WRITTEN: &[Section] = &[
                     multi_paxos(scenarios::UNSYNCED_SNAPSHOTS, 1.0),
                     raft(scenarios::TRANSFER, 0.2),
                     multi_paxos(scenarios::TRANSFER, 0.6),
-                    raft(scenarios::ABORTED_TRANSFER, 4.4),
-                    multi_paxos(scenarios::ABORTED_TRANSFER, 3.7),
                 ],
             },
             Line {
                 mark: '✓',
-                text: "Liveness: after faults, a client is served within {time}. Those faults have \
-                       at most 1 election, and a server is down during it.",
+                text: "Liveness: after a snapshot, or a transfer to a server that is down, a client \
+                       is served within {time}.",
                 rows: &[
-                    raft(scenarios::LIVE_READS, 1.0),
-                    multi_paxos(scenarios::LIVE_READS, 1.8),
-                    raft(scenarios::LIVE_ELECTION, 0.4),
-                    multi_paxos(scenarios::LIVE_ELECTION, 0.5),
                     raft(scenarios::LIVE_SNAPSHOTS, 0.6),
                     multi_paxos(scenarios::LIVE_SNAPSHOTS, 0.8),
                     raft(scenarios::LIVE_TRANSFER, 0.4),
@@ -361,25 +339,16 @@ const WRITTEN: &[Section] = &[
             Line {
                 mark: '✓',
                 text: "Safety holds at larger sizes, without the options of real nodes. Paxos has 3 \
-                       proposers or 2 ballots. Raft has 5 servers and no command, or heartbeats \
+                       proposers. Raft has 5 servers and no command, or heartbeats \
                        during faults. Multi-Paxos has 5 ballots and 1 slot, or 4 ballots and a \
                        batch of 2 commands, or 5 servers.",
                 rows: &[
                     Row::new("paxos", sizes::THREE_PROPOSERS, Method::SafetySearch, 6.3),
-                    Row::new("paxos", sizes::TWO_BALLOTS, Method::SafetySearch, 0.5),
                     raft(sizes::FIVE_SERVERS, 1.7),
                     raft(sizes::HEARTBEATS, 2.2),
                     multi_paxos(sizes::FIVE_BALLOTS, 4.8),
                     multi_paxos(sizes::OVERLAPPING_BATCH, 1.0),
                     multi_paxos(sizes::FIVE_ACCEPTORS, 0.7),
-                ],
-            },
-            Line {
-                mark: '✓',
-                text: "Paxos with 2 acceptors is safe and live if either phase needs only one.",
-                rows: &[
-                    search("paxos", sizes::SMALL_PHASE_1, 0.2),
-                    search("paxos", sizes::SMALL_PHASE_2, 0.2),
                 ],
             },
             Line {
@@ -406,24 +375,19 @@ const WRITTEN: &[Section] = &[
                     raft(sizes::DEAF, 0.5),
                     multi_paxos(sizes::DEAF_BALLOT, 0.1),
                     raft(scenarios::MEMBERSHIP, 0.6),
-                    raft(scenarios::MEMBERSHIP_WITH_CLIENT, 7.5),
                     raft(scenarios::REMOVAL, 0.1),
                     raft(scenarios::CARELESS, 0.1),
-                    raft(scenarios::LIVE_MEMBERSHIP, 2.3),
-                    raft(scenarios::GROWTH, 2.0),
                 ],
             },
             Line {
                 mark: '✓',
-                text: "With 1 or 2 servers and lost writes, Raft is safe and live. Separate checks \
-                       cover reads, retries, sessions, snapshots, leadership transfers and \
-                       membership changes.",
-                rows: &each_size("raft", sizes::SMALL_RAFT),
-            },
-            Line {
-                mark: '✓',
-                text: "So is Multi-Paxos, whose members are fixed.",
-                rows: &each_size("multi-paxos", sizes::SMALL_MULTI_PAXOS),
+                text: "With 1 or 2 servers and lost writes, both logs are safe and live.",
+                rows: &[
+                    raft(sizes::SOLE_VOTER, 0.1),
+                    raft(sizes::TWO_DEPLOYED_SERVERS, 0.6),
+                    multi_paxos(sizes::SOLE_VOTER, 0.1),
+                    multi_paxos(sizes::TWO_DEPLOYED_SERVERS, 0.6),
+                ],
             },
             Line {
                 mark: '✓',
@@ -461,11 +425,9 @@ const WRITTEN: &[Section] = &[
             },
             Line {
                 mark: '✓',
-                text: "Two-phase commit is safe and live with 2 participants and 2 transactions.",
+                text: "Two-phase commit is safe and live with 2 participants, or with 3 transactions.",
                 rows: &[
                     search("2pc", sizes::TWO_PARTICIPANTS, 0.1),
-                    search("2pc", sizes::TWO_TRANSACTIONS, 0.8),
-                    search("2pc", sizes::COOPERATIVE, 0.6),
                     search("2pc", sizes::THREE_TRANSACTIONS, 0.3),
                 ],
             },

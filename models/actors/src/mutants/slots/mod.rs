@@ -11,6 +11,7 @@ use super::{Code, MultiPaxos, Mutant, with_constant, with_rule};
 use crate::alarms::NO_ALARM;
 use crate::assertions::leaders::{KEEPS_LEADER, WITHIN_LIMITS};
 use crate::multi_paxos::assertions as asserted;
+use crate::selection::pairs;
 use crate::sizes::{self, scenarios};
 
 mod rewrites;
@@ -390,7 +391,7 @@ fn leadership<M: StateMachine>() -> Mutants<M> {
                 asserted::WHOLE_LOG,
                 "a leader hands over to a server that lacks entries",
             )
-            .at(scenarios::ABORTED_TRANSFER),
+            .at(pairs::of_logs("transfer,heartbeats")),
         with_constant!(multi_paxos::Rules, fn takes_over(Ballot, Ballot) -> bool = true)
             .named(
                 "obeys-late-transfers",
