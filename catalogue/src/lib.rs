@@ -30,8 +30,6 @@ pub mod cost;
 #[doc(hidden)]
 pub mod entry;
 pub mod features;
-#[doc(hidden)]
-pub mod for_tlc;
 mod guide;
 mod instances;
 mod keep_alives;

@@ -26,27 +26,25 @@ CONSTANTS
   Writers,       \* The processes whose client writes once, first.
   Readers,       \* The processes whose client reads, then.
   ReadsMax,      \* How often.
-  Duplicates,    \* Whether receiving a message leaves it where it is, to be
-                 \* received again.
-  Buffered,      \* Whether records become durable in steps of their own.
-  PendingMax,    \* With so many pending records, a process takes no input.
-  CrashesMax,    \* How many crashes there may be.
-  DownMax,       \* How many processes may be down at once.
-  Recovery,      \* Whether a process that is down may come up again.
-  DropsMax       \* How many messages may be lost for ever.
+  MayCrash,      \* The processes that may crash, any number of times.
+  LostWrites,    \* Which writes a crash can lose: see Step.
+  Losses,        \* Whether the loss of a message is a step.
+  StaysDown      \* Whether a process may stay down after stabilisation.
 
 Processes == Replicas \union Coordinators
 Clients == Writers \union Readers
+Outside == Cardinality(Processes)  \* The sender of the clients' requests.
 
 ASSUME
   LET R == Cardinality(Replicas)
       C == Cardinality(Coordinators)
   IN  /\ Replicas = 0..(R - 1) /\ Coordinators = R..(R + C - 1)
       /\ {ReadQuorum, WriteQuorum} \subseteq 1..R
-      /\ Clients \subseteq Processes
-      /\ {Clock, Background, Duplicates, Buffered, Recovery} \subseteq BOOLEAN
-      /\ PendingMax \in Nat \ {0}
-      /\ {ReadsMax, CrashesMax, DownMax, DropsMax} \subseteq Nat
+      /\ Clients \union MayCrash \subseteq Processes
+      /\ {Clock, Background, Losses, StaysDown} \subseteq BOOLEAN
+      /\ ReadsMax \in Nat
+      /\ LostWrites \in {"none"} \union
+           (IF MayCrash = {} THEN {} ELSE {"lazy", "all"})
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
@@ -93,14 +91,13 @@ VARIABLES
   disk,        \* disk[p]: the version on p's disk.
   pending,     \* pending[p]: the versions that p has written and that are not
                \* durable, oldest first, each with what waits to be said.
-  messages,    \* The messages in flight; no two of them are the same.
+  messages,    \* Every message ever sent and not dropped.  Receiving one
+               \* does not remove it.
   history,     \* What clients have observed; see Invoke.
-  crashes,     \* How many crashes there were.
-  drops        \* How many messages were lost for ever.
+  stable       \* Whether faults have ended.  Only FairSpec sets it.
 
 diskVariables == <<disk, pending>>
-faults == <<crashes, drops>>
-vars == <<up, store, op, diskVariables, messages, history, faults>>
+vars == <<up, store, op, diskVariables, messages, history, stable>>
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
@@ -148,6 +145,18 @@ Stored(r, p, ticket) ==
   [type |-> "Stored", from |-> r, to |-> p, ticket |-> ticket]
 Respond(p, val) == [type |-> "Respond", from |-> p, val |-> val]
 
+(***************************************************************************)
+(* Each operation is a request that is in the network from the start.  A   *)
+(* process ignores it until the client's earlier operations have returned. *)
+(***************************************************************************)
+WritesOf(p) == IF p \in Writers THEN 1 ELSE 0
+ReadsOf(p) == IF p \in Readers THEN ReadsMax ELSE 0
+
+Request ==
+  UNION {{[type |-> IF ticket <= WritesOf(p) THEN "Write" ELSE "Read",
+           from |-> Outside, to |-> p, ticket |-> ticket] :
+            ticket \in 1..(WritesOf(p) + ReadsOf(p))} : p \in Clients}
+
 Queries(p, S, ticket) == Map(LAMBDA r : Query(p, r, ticket), InOrder(S \ {p}))
 Stores(p, S, ticket, v) ==
   Map(LAMBDA r : Store(p, r, ticket, v), InOrder(S \ {p}))
@@ -157,23 +166,20 @@ Stores(p, S, ticket, v) ==
 (* What is said is heard: a message is sent, a response returns to the     *)
 (* client, who has observed h before.                                      *)
 (***************************************************************************)
-Hear(said, received, h) ==
+Hear(said, h) ==
   LET responses == {s \in Range(said) : s.type = "Respond"}
-  IN  /\ messages' = (messages \ received) \union (Range(said) \ responses)
+  IN  /\ messages' = messages \union (Range(said) \ responses)
       /\ history' = IF responses = {} THEN h
                     ELSE LET r == CHOOSE r \in responses : TRUE
                          IN  Return(h, r.from, r.val)
 
 (***************************************************************************)
 (* Durable before told: while a record is pending, what its process says   *)
-(* waits for the last one.  What waits already need not wait twice: if     *)
-(* messages are received again, it may wait for any record; else for the   *)
-(* last.                                                                   *)
+(* waits for the last one.  What waits already need not wait twice.        *)
 (***************************************************************************)
 HoldBack(queue, said) ==
   LET last == Len(queue)
-      waiting == UNION {Range(queue[i].waiting) :
-                          i \in IF Duplicates THEN 1..last ELSE {last}}
+      waiting == UNION {Range(queue[i].waiting) : i \in DOMAIN queue}
       new == SelectSeq(said, LAMBDA s : s \notin waiting)
   IN  IF queue = <<>> THEN queue
                       ELSE [queue EXCEPT ![last].waiting = @ \o new]
@@ -189,28 +195,35 @@ Outcome(o, at_once, stored, after) ==
 
 Nothing(o) == Outcome(o, <<>>, <<>>, <<>>)
 
-Step(p, input, outcome, h) ==
+RECURSIVE AllWaiting(_)
+AllWaiting(queue) ==
+  IF queue = <<>> THEN <<>> ELSE Head(queue).waiting \o AllWaiting(Tail(queue))
+
+(***************************************************************************)
+(* With LostWrites = "none", every record is durable at the end of the     *)
+(* step that wrote it.  With "lazy", all pending records are if the step   *)
+(* would otherwise say nothing.  With "all", each record stays pending     *)
+(* until Flush.                                                            *)
+(***************************************************************************)
+Step(p, outcome, h) ==
   LET written == Map(LAMBDA v : [record |-> v, waiting |-> <<>>], outcome.stored)
       first == HoldBack(pending[p], outcome.at_once)
       queue == HoldBack(first \o written, outcome.after)
       said == (IF pending[p] = <<>> THEN outcome.at_once ELSE <<>>)
               \o (IF first \o written = <<>> THEN outcome.after ELSE <<>>)
-      received == IF Duplicates THEN {} ELSE input
   IN  /\ op' = [op EXCEPT ![p] = outcome.op]
       /\ store' = IF outcome.stored = <<>> THEN store
                   ELSE [store EXCEPT ![p] = outcome.stored[1]]
-      /\ IF Buffered
-           THEN /\ pending' = [pending EXCEPT ![p] = queue]
-                /\ Hear(said, received, h)
+      /\ IF LostWrites = "none" \/ (LostWrites = "lazy" /\ said = <<>>)
+           THEN /\ disk' = [disk EXCEPT ![p] = store'[p]]
+                /\ pending' = [pending EXCEPT ![p] = <<>>]
+                /\ Hear(said \o AllWaiting(queue), h)
+           ELSE /\ pending' = [pending EXCEPT ![p] = queue]
+                /\ Hear(said, h)
                 /\ UNCHANGED disk
-           ELSE /\ disk' = [disk EXCEPT ![p] = store'[p]]
-                /\ Hear(outcome.at_once \o outcome.after, received, h)
-                /\ UNCHANGED pending
-      /\ UNCHANGED <<up, faults>>
+      /\ UNCHANGED <<up, stable>>
 
-TakesInput(p) == p \in up /\ Len(pending[p]) < PendingMax
-
-Receives(m, type) == m.type = type /\ TakesInput(m.to)
+Receives(m, type) == m.type = type /\ m.to \in up
 
 (***************************************************************************)
 (* A process stores a version that is later than its own.                  *)
@@ -294,26 +307,21 @@ Ask(p, o) ==
 (***************************************************************************)
 (* A client invokes its next operation.                                    *)
 (***************************************************************************)
-TicketOf(p) == Len(history.ops[p]) + 1
+IsNext(m) == m.ticket = Len(history.ops[m.to]) + 1 /\ ~Waits(m.to)
 
-Write(p) ==
-  LET ticket == TicketOf(p)
-      o == [Idle EXCEPT !.phase = "tag", !.ticket = ticket, !.val = ValueOf(p)]
-      v == Tagged(p, ticket, store[p].num, ValueOf(p))
-  IN  /\ TakesInput(p)
-      /\ ticket = 1
-      /\ Step(p, {}, IF Clock THEN Propagate(p, ticket, v, {}, FALSE)
-                              ELSE Ask(p, o),
+Write(m) ==
+  LET p == m.to
+      o == [Idle EXCEPT !.phase = "tag", !.ticket = m.ticket, !.val = ValueOf(p)]
+      v == Tagged(p, m.ticket, store[p].num, ValueOf(p))
+  IN  /\ Receives(m, "Write") /\ IsNext(m)
+      /\ Step(p, IF Clock THEN Propagate(p, m.ticket, v, {}, FALSE)
+                          ELSE Ask(p, o),
               Invoke(history, p, TRUE))
 
-Read(p) ==
-  LET ticket == TicketOf(p)
-      writes == IF p \in Writers THEN 1 ELSE 0
-      o == [Idle EXCEPT !.phase = "version", !.ticket = ticket]
-  IN  /\ TakesInput(p)
-      /\ ~Waits(p)
-      /\ ticket \in (writes + 1)..(writes + ReadsMax)
-      /\ Step(p, {}, Ask(p, o), Invoke(history, p, FALSE))
+Read(m) ==
+  LET o == [Idle EXCEPT !.phase = "version", !.ticket = m.ticket]
+  IN  /\ Receives(m, "Read") /\ IsNext(m)
+      /\ Step(m.to, Ask(m.to, o), Invoke(history, m.to, FALSE))
 
 (***************************************************************************)
 (* A coordinator hears from a replica.  It counts the first answer in each *)
@@ -325,8 +333,8 @@ OnLatest(m) ==
                 /\ op[p].phase \in {"tag", "version"}
                 /\ m.from \notin op[p].answered
   IN  /\ Receives(m, "Latest")
-      /\ Step(p, {m}, IF counts THEN CountLatest(p, op[p], m.from, m.version)
-                                ELSE Nothing(op[p]),
+      /\ Step(p, IF counts THEN CountLatest(p, op[p], m.from, m.version)
+                           ELSE Nothing(op[p]),
               history)
 
 OnStored(m) ==
@@ -335,7 +343,7 @@ OnStored(m) ==
       next == [op[p] EXCEPT !.answered = @ \union {m.from}]
       isDone == Cardinality(next.answered) >= WriteQuorum
   IN  /\ Receives(m, "Stored")
-      /\ Step(p, {m},
+      /\ Step(p,
               IF ~counts THEN Nothing(op[p])
               ELSE IF ~isDone THEN Nothing(next)
               ELSE Outcome(Idle, <<Respond(p, next.latest.val)>>, <<>>, <<>>),
@@ -346,9 +354,8 @@ OnStored(m) ==
 (***************************************************************************)
 Resend(p) ==
   LET missing == Replicas \ op[p].answered
-  IN  /\ TakesInput(p)
-      /\ op[p].phase # "idle"
-      /\ Step(p, {}, Outcome(op[p],
+  IN  /\ op[p].phase # "idle"
+      /\ Step(p, Outcome(op[p],
                 IF op[p].phase = "propagate"
                   THEN Stores(p, missing, op[p].ticket, op[p].latest)
                   ELSE Queries(p, missing, op[p].ticket), <<>>, <<>>),
@@ -360,13 +367,13 @@ Resend(p) ==
 (***************************************************************************)
 OnQuery(m) ==
   /\ Receives(m, "Query")
-  /\ Step(m.to, {m}, Outcome(op[m.to],
+  /\ Step(m.to, Outcome(op[m.to],
             <<Latest(m.to, m.from, m.ticket, store[m.to])>>, <<>>, <<>>),
           history)
 
 OnStore(m) ==
   /\ Receives(m, "Store")
-  /\ Step(m.to, {m}, Outcome(op[m.to], <<>>, IfLater(m.to, m.version),
+  /\ Step(m.to, Outcome(op[m.to], <<>>, IfLater(m.to, m.version),
             <<Stored(m.to, m.from, m.ticket)>>),
           history)
 
@@ -383,38 +390,31 @@ Flush(p) ==
   /\ pending[p] # <<>>
   /\ disk' = [disk EXCEPT ![p] = Head(pending[p]).record]
   /\ pending' = [pending EXCEPT ![p] = Tail(@)]
-  /\ Hear(Head(pending[p]).waiting, {}, history)
-  /\ UNCHANGED <<up, store, op, faults>>
+  /\ Hear(Head(pending[p]).waiting, history)
+  /\ UNCHANGED <<up, store, op, stable>>
 
 (***************************************************************************)
 (* A crash leaves the disk.  Nobody will respond to the operation that the *)
-(* process coordinated.  Where messages are received once, it may cut      *)
-(* short what its process has just sent.                                   *)
+(* process coordinated.  Only one process is down at a time.               *)
 (***************************************************************************)
 Crash(p) ==
-  /\ p \in up
-  /\ crashes < CrashesMax
-  /\ Cardinality(Processes \ up) < DownMax
+  /\ ~stable /\ p \in MayCrash /\ up = Processes
   /\ up' = up \ {p}
-  /\ crashes' = crashes + 1
   /\ store' = [store EXCEPT ![p] = NoVersion]
   /\ op' = [op EXCEPT ![p] = Idle]
   /\ pending' = [pending EXCEPT ![p] = <<>>]
-  /\ \E lost \in SUBSET {m \in messages : m.from = p /\ ~Duplicates} :
-       messages' = messages \ lost
-  /\ UNCHANGED <<disk, history, drops>>
+  /\ UNCHANGED <<disk, messages, history, stable>>
 
 Recover(p) ==
-  /\ Recovery /\ p \notin up
+  /\ ~stable /\ p \notin up
   /\ up' = up \union {p}
   /\ store' = [store EXCEPT ![p] = disk[p]]
-  /\ UNCHANGED <<op, diskVariables, messages, history, faults>>
+  /\ UNCHANGED <<op, diskVariables, messages, history, stable>>
 
 Drop(m) ==
-  /\ drops < DropsMax
+  /\ ~stable /\ Losses
   /\ messages' = messages \ {m}
-  /\ drops' = drops + 1
-  /\ UNCHANGED <<up, store, op, diskVariables, history, crashes>>
+  /\ UNCHANGED <<up, store, op, diskVariables, history, stable>>
 
 -----------------------------------------------------------------------------
 Init ==
@@ -423,14 +423,13 @@ Init ==
   /\ op = [p \in Processes |-> Idle]
   /\ disk = [p \in Processes |-> NoVersion]
   /\ pending = [p \in Processes |-> <<>>]
-  /\ messages = {}
+  /\ messages = Request
   /\ history = [ops |-> [p \in Clients |-> <<>>], moment |-> 0, closed |-> FALSE]
-  /\ crashes = 0
-  /\ drops = 0
+  /\ stable = FALSE
 
 Next ==
-  \/ \E p \in Writers : Write(p)
-  \/ \E p \in Readers : Read(p)
+  \/ \E m \in messages : Write(m)
+  \/ \E m \in messages : Read(m)
   \/ \E m \in messages : OnQuery(m)
   \/ \E m \in messages : OnLatest(m)
   \/ \E m \in messages : OnStore(m)
@@ -507,24 +506,35 @@ Message ==
 TypeOK ==
   /\ up \subseteq Processes
   /\ \A p \in Processes : {store[p], disk[p]} \subseteq Versions
-  /\ messages \subseteq Message
-  /\ crashes \in 0..CrashesMax
-  /\ drops \in 0..DropsMax
+  /\ messages \subseteq Message \union Request
+  /\ stable \in BOOLEAN
 
-Receive(m) ==
-  /\ m \in messages
-  /\ CASE m.type = "Query" -> OnQuery(m)
-       [] m.type = "Latest" -> OnLatest(m)
-       [] m.type = "Store" -> OnStore(m)
-       [] m.type = "Stored" -> OnStored(m)
+(***************************************************************************)
+(* Liveness is claimed only of runs that stabilise.  From then on nothing  *)
+(* fails, and nobody recovers.  The messages in flight are all lost, or    *)
+(* none is.                                                                *)
+(***************************************************************************)
+Stabilise ==
+  /\ ~stable /\ (StaysDown \/ up = Processes)
+  /\ stable' = TRUE
+  /\ messages' \in {messages, {}}
+  /\ UNCHANGED <<up, store, op, diskVariables, history>>
 
+UnfairSpec == Init /\ [][Next \/ Stabilise]_vars
+
+Receive ==
+  \E m \in messages : OnQuery(m) \/ OnLatest(m) \/ OnStore(m) \/ OnStored(m)
+
+(***************************************************************************)
+(* No state recurs after stabilisation, so weak fairness of all deliveries *)
+(* together is as good as strong fairness of each.                         *)
+(***************************************************************************)
 Fairness ==
-  /\ \A m \in Message : WF_vars(Receive(m))
+  /\ WF_vars(Receive)
   /\ \A p \in Processes : WF_vars(Resend(p))
   /\ \A p \in Processes : WF_vars(Flush(p))
-  /\ \A p \in Processes : WF_vars(Recover(p))
 
-FairSpec == Spec /\ Fairness
+FairSpec == UnfairSpec /\ Fairness
 
 (***************************************************************************)
 (* Whoever requests something has a response in the end, unless the        *)
@@ -535,6 +545,5 @@ Coordinates(p) ==
   \/ \E i \in DOMAIN pending[p] :
        \E s \in Range(pending[p][i].waiting) : s.type = "Respond"
 
-Available ==
-  \A p \in Clients : Waits(p) /\ Coordinates(p) ~> p \notin up \/ ~Waits(p)
+Available == <>[](stable => \A p \in Clients : ~Coordinates(p))
 =============================================================================

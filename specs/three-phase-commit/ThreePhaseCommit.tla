@@ -20,51 +20,54 @@ EXTENDS Naturals, Sequences, FiniteSets
 
 CONSTANTS
   Participants,     \* The participants: {1, ..., n}.
-  TransactionsMax,  \* How many transactions the application asks for.
+  TransactionsMax,  \* How many transactions the client asks for: 1 or 2.
+  Successive,       \* Whether the second begins in the second epoch.
   Terminates,       \* Whether those whose coordinator has failed take part in
                     \* the termination protocol.  If not, as in many a
                     \* textbook: who is uncertain aborts, who is committable
                     \* commits.
-  Aborts,           \* Whether the application may abort.
+  Aborts,           \* Whether the client may abort.
   Duplicates,       \* Whether receiving a message leaves it where it is, to be
                     \* received again.
-  Timers,           \* When timers fire: "never"; "asynchronous", any that is
-                    \* set, at any moment; "accurate", at rest, and only what
-                    \* is down or cut off is suspected.
-  Buffered,         \* Whether records become durable in steps of their own.
-  PendingMax,       \* With so many pending records, a process takes no input.
-  CrashesMax,       \* How many crashes there may be.
-  DownMax,          \* How many processes may be down at once.
+  Timers,           \* When timers fire: "accurate", at rest, and only what is
+                    \* down or cut off is suspected; "asynchronous", any that
+                    \* is set, at any moment.
+  LostWrites,       \* Which writes a crash can lose: see WriteAndSay.
+  CrashesMax,       \* How many crashes there may be: see Crash.
   Recovery,         \* Whether a process that is down may come up again.
-  DropsMax,         \* How many messages may be lost for ever.
-  PartitionsMax,    \* How many times the network may part.
-  Heals             \* Whether a network that has parted may heal.
+  DropsMax,         \* How many messages of running senders may be lost.
+  Partitions        \* Whether the network may part, forever.
+
+Accurate == Timers = "accurate"
 
 ASSUME
   /\ Participants = 1..Cardinality(Participants)
-  /\ {Terminates, Aborts, Duplicates, Buffered, Recovery, Heals}
+  /\ {Successive, Terminates, Aborts, Duplicates, Recovery, Partitions}
        \subseteq BOOLEAN
-  /\ Timers \in {"never", "asynchronous"} \union
-       (IF Duplicates THEN {} ELSE {"accurate"})
-  /\ TransactionsMax \in Nat \ {0} /\ PendingMax \in Nat \ {0}
-  /\ {CrashesMax, DownMax, DropsMax, PartitionsMax} \subseteq Nat
+  /\ Timers \in {"accurate", "asynchronous"}
+  /\ LostWrites \in {"none", "lazy", "all"}
+  /\ TransactionsMax \in 1..2 /\ {CrashesMax, DropsMax} \subseteq Nat
+  /\ Accurate \/ (Duplicates /\ Recovery /\ DropsMax = 0 /\ ~Partitions)
 
 Coordinator == 0
 Processes == {Coordinator} \union Participants
+Client == Cardinality(Processes)
 
 (***************************************************************************)
 (* A transaction's name is the coordinator's epoch, which grows with each  *)
 (* of its starts, and a number within the epoch.                           *)
 (***************************************************************************)
 Epochs == 1..(IF Recovery THEN CrashesMax + 1 ELSE 1)
-Transactions == Epochs \X (1..TransactionsMax)
+TransactionsInOrder ==
+  [i \in 1..TransactionsMax |-> IF Successive THEN <<i, 1>> ELSE <<1, i>>]
+Transactions == {TransactionsInOrder[i] : i \in 1..TransactionsMax}
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
 (* Where a transaction stands at a process.                                *)
 (*                                                                         *)
 (* unknown      No trace of it.                                            *)
-(* working      The application is at work.                                *)
+(* working      The client is at work.                                     *)
 (* uncertain    It has voted Yes, or asked for votes, and does not know    *)
 (*              whether all have voted Yes.                                *)
 (* committable  All have voted Yes.                                        *)
@@ -114,15 +117,31 @@ Message ==
           m.from > m.to}
 
 (***************************************************************************)
-(* What a process tells the application: a fact, which the application     *)
-(* remembers, or that it refuses a request, which changes nothing.         *)
+(* The client's requests are in the network from the start, and stay       *)
+(* there.  Each arrives at any moment, any number of times, or never.      *)
 (***************************************************************************)
-Facts == {"begun", "working", "prepared", "committed", "aborted"}
-Refusals ==
-  {"refused as unknown", "refused as prepared", "refused as finished"}
+Request ==
+       [type : {"Begin"}, from : {Client}, to : {Coordinator}]
+  \union
+       [type : {"Work"}, from : {Client}, to : Participants,
+        transaction : Transactions]
+  \union
+       [type : {"Commit"}, from : {Client}, to : {Coordinator},
+        transaction : Transactions]
+  \union
+       [type : {"Abort"}, from : {Client},
+        to : IF Aborts THEN Processes ELSE {}, transaction : Transactions]
+
+(***************************************************************************)
+(* What a process tells the client: a fact, which the properties read, or  *)
+(* a reply, which changes nothing.                                         *)
+(***************************************************************************)
+Facts == {"prepared", "committed", "aborted"}
+Replies == {"begun", "working", "refused as unknown", "refused as prepared",
+            "refused as finished"}
 Output ==
   [type : {"Output"}, from : Processes, transaction : Transactions,
-   fact : Facts \union Refusals]
+   fact : Facts \union Replies]
 
 (***************************************************************************)
 (* What processes write.  The coordinator: Started (forced: its epoch).    *)
@@ -153,18 +172,16 @@ VARIABLES
   cut,         \* While the network is parted: those on the side that the
                \* coordinator is not on.
 
-  begins,      \* How often the application has asked to begin.
-  told,        \* told[t][f]: who has told the application fact f of t.
+  told,        \* told[t][f]: who has told the client fact f of t.
                \* Crashes do not erase it.
 
-  crashes,     \* How many crashes there were.
-  drops,       \* How many messages were lost for ever.
-  partitions   \* How many times the network has parted.
+  crashes,     \* With accurate timers: how many crashes there were.
+  drops        \* How many messages of running senders were lost.
 
 processVariables == <<up, epoch, begun, knows>>
 diskVariables == <<disk, pending>>
-faults == <<crashes, drops, partitions>>
-vars == <<processVariables, diskVariables, messages, cut, begins, told, faults>>
+faults == <<crashes, drops>>
+vars == <<processVariables, diskVariables, messages, cut, told, faults>>
 
 (***************************************************************************)
 (* Where t stands; and while it is undecided whom the process follows      *)
@@ -199,13 +216,6 @@ Awaited(k) ==
       [] k.round = "reports" -> Processes \ DOMAIN k.reports
       [] k.round = "acknowledgements" -> Processes \ k.acknowledged
 
-(***************************************************************************)
-(* The application asks for things in order: it works for what has begun,  *)
-(* and commits what all have worked for.                                   *)
-(***************************************************************************)
-HasBegun(t) == told[t]["begun"] # {}
-HasWorked(t) == told[t]["working"] = Participants
-
 -----------------------------------------------------------------------------
 (***************************************************************************)
 (* Sequences, for what has an order: broadcasts go out in the order of     *)
@@ -219,10 +229,6 @@ Map(Function(_), s) == [i \in DOMAIN s |-> Function(s[i])]
 InOrder(S) ==
   LET all == [i \in 1..Cardinality(Processes) |-> i - 1]
   IN  SelectSeq(all, LAMBDA p : p \in S)
-
-TransactionsInOrder ==
-  [i \in 1..Cardinality(Transactions) |->
-    <<((i - 1) \div TransactionsMax) + 1, ((i - 1) % TransactionsMax) + 1>>]
 
 RECURSIVE Concatenated(_)
 Concatenated(s) == IF s = <<>> THEN <<>> ELSE Head(s) \o Concatenated(Tail(s))
@@ -250,23 +256,34 @@ Lazy(record) == [record |-> record, forced |-> FALSE, waiting |-> <<>>]
 About(type, t) == [type |-> type, transaction |-> t]
 
 (***************************************************************************)
-(* What is said is heard: sent, or told.                                   *)
+(* What is said is heard: sent, or told.  A message that can never arrive  *)
+(* is not kept: its receiver is cut off, or stays down.                    *)
 (***************************************************************************)
+Apart(p, q, side) == p # Client /\ (p \in side) # (q \in side)
+
+Deliverable(S, running, side) ==
+  {m \in S : (Recovery \/ m.to \in running) /\ ~Apart(m.from, m.to, side)}
+
 Hear(said, received) ==
   LET outputs == {s \in Range(said) : s.type = "Output"}
-  IN  /\ messages' = (messages \ received) \union (Range(said) \ outputs)
+  IN  /\ messages' = (messages \ received) \union
+           Deliverable(Range(said) \ outputs, up, cut)
       /\ told' = [t \in Transactions |-> [fact \in Facts |->
            told[t][fact] \union {s.from : s \in
              {o \in outputs : o.transaction = t /\ o.fact = fact}}]]
 
 (***************************************************************************)
 (* A step of a process receives at most one message, writes records and    *)
-(* then says things: it sends messages and tells the application.          *)
+(* then says things: it sends messages and tells the client.               *)
 (*                                                                         *)
 (* Durable before told: while a forced record is pending, whatever its     *)
 (* process says waits for the last one, behind what waits there already;   *)
-(* what waits already need not wait twice.  A disk that does not buffer    *)
-(* has every record durable at the end of the step that wrote it.          *)
+(* what waits already need not wait twice.                                 *)
+(*                                                                         *)
+(* With LostWrites = "none", every record is durable at the end of the     *)
+(* step that wrote it.  With "lazy", the records up to the last forced one *)
+(* are, because the process says nothing until then.  With "all", each     *)
+(* record stays pending until Flush.                                       *)
 (***************************************************************************)
 WriteAndSay(p, input, written, said) ==
   LET queue == pending[p] \o written
@@ -274,23 +291,18 @@ WriteAndSay(p, input, written, said) ==
       waiting == UNION {Range(queue[i].waiting) : i \in DOMAIN queue}
       new == SelectSeq(said, LAMBDA s : s \notin waiting)
       received == IF Duplicates THEN {} ELSE input
-  IN  CASE ~Buffered ->
-             /\ disk' = [disk EXCEPT ![p] = ApplyAll(@, written)]
-             /\ Hear(said, received)
-             /\ UNCHANGED pending
-        [] Buffered /\ forced = {} ->
-             /\ pending' = [pending EXCEPT ![p] = queue]
-             /\ Hear(said, received)
-             /\ UNCHANGED disk
-        [] Buffered /\ forced # {} ->
-             /\ pending' = [pending EXCEPT ![p] =
+      synced == IF LostWrites = "none" THEN Len(queue)
+                                       ELSE Last(forced \union {0})
+  IN  IF LostWrites = "all" /\ forced # {}
+        THEN /\ pending' = [pending EXCEPT ![p] =
                   [queue EXCEPT ![Last(forced)].waiting = @ \o new]]
              /\ messages' = messages \ received
              /\ UNCHANGED <<disk, told>>
-
-TakesInput(p) == p \in up /\ Len(pending[p]) < PendingMax
-
-Apart(p, q) == (p \in cut) # (q \in cut)
+        ELSE /\ disk' = [disk EXCEPT ![p] =
+                  ApplyAll(@, SubSeq(queue, 1, synced))]
+             /\ pending' = [pending EXCEPT ![p] =
+                  SubSeq(queue, synced + 1, Len(queue))]
+             /\ Hear(said, received)
 
 -----------------------------------------------------------------------------
 Tell(p, t, fact) ==
@@ -324,7 +336,7 @@ Outcome(decision) == IF decision = "Commit" THEN "committed" ELSE "aborted"
 Recorded(decision) == IF decision = "Commit" THEN "Committed" ELSE "Aborted"
 
 (***************************************************************************)
-(* Decides, and tells only the application.                                *)
+(* Decides, and tells only the client.                                     *)
 (***************************************************************************)
 Settle(p, t, decision) ==
   Step(Stands(Outcome(decision)), <<Forced(About(Recorded(decision), t))>>,
@@ -454,16 +466,13 @@ Take(p, t, input, step) ==
 
 TakeOwn(p, t, step) ==
   /\ Take(p, t, {}, step)
-  /\ UNCHANGED <<begun, begins>>
+  /\ UNCHANGED begun
 
-Receives(m, type) ==
-  /\ m.type = type
-  /\ TakesInput(m.to)
-  /\ ~Apart(m.from, m.to)
+Receives(m, type) == m.type = type /\ m.to \in up
 
 React(m, step) ==
   /\ Take(m.to, m.transaction, {m}, step)
-  /\ UNCHANGED <<begun, begins>>
+  /\ UNCHANGED begun
 
 KnownTo(m) == knows[m.to][m.transaction]
 
@@ -473,38 +482,38 @@ KnownTo(m) == knows[m.to][m.transaction]
 (***************************************************************************)
 
 (***************************************************************************)
-(* The application asks for a transaction.  The name is new: within an     *)
+(* The client asks for a transaction.  The name is new: within an          *)
 (* epoch numbers only grow, and the epoch is durable before anyone hears   *)
 (* of the name.                                                            *)
 (***************************************************************************)
-Begin ==
+Begin(m) ==
   LET t == <<epoch, begun + 1>>
-  IN  /\ begins < TransactionsMax
-      /\ TakesInput(Coordinator)
-      /\ begins' = begins + 1
+  IN  /\ Receives(m, "Begin")
+      /\ t \in Transactions
       /\ begun' = begun + 1
       /\ Take(Coordinator, t, {},
               Say(Stands("working"), <<Tell(Coordinator, t, "begun")>>))
 
 (***************************************************************************)
-(* The application works at a participant, for the first time or again.    *)
+(* The client works at a participant, for the first time or again.         *)
 (* Work is volatile: a crash loses it.                                     *)
 (***************************************************************************)
-Work(p, t) ==
-  /\ HasBegun(t)
-  /\ TakesInput(p)
-  /\ knows[p][t].standing \in {"unknown", "working"}
-  /\ TakeOwn(p, t, Say(Stands("working"), <<Tell(p, t, "working")>>))
+Work(m) ==
+  LET p == m.to
+      t == m.transaction
+  IN  /\ Receives(m, "Work")
+      /\ knows[p][t].standing \in {"unknown", "working"}
+      /\ TakeOwn(p, t, Say(Stands("working"), <<Tell(p, t, "working")>>))
 
 (***************************************************************************)
-(* The first phase.  The application asks to commit what all have worked   *)
-(* for; from here on the coordinator cannot decide on its own when it has  *)
-(* failed, so that this is on its disk before anybody votes.               *)
+(* The first phase.  The client asks to commit.  From here on the          *)
+(* coordinator cannot decide on its own when it has failed, so this is on  *)
+(* its disk before anybody votes.                                          *)
 (***************************************************************************)
-RequestVotes(t) ==
-  LET next == [Stands("uncertain") EXCEPT !.round = "votes"]
-  IN  /\ HasBegun(t) /\ HasWorked(t)
-      /\ TakesInput(Coordinator)
+RequestVotes(m) ==
+  LET t == m.transaction
+      next == [Stands("uncertain") EXCEPT !.round = "votes"]
+  IN  /\ Receives(m, "Commit")
       /\ knows[Coordinator][t].standing = "working"
       /\ TakeOwn(Coordinator, t,
            Step(next, <<Forced(About("Prepared", t))>>,
@@ -678,6 +687,7 @@ Recover(p) ==
                                                      ELSE <<>>)
       next == held.epoch + 1
   IN  /\ Recovery /\ p \notin up
+      /\ p = Coordinator => next \in Epochs
       /\ up' = up \union {p}
       /\ epoch' = IF p = Coordinator THEN next ELSE epoch
       /\ knows' = [knows EXCEPT ![p] =
@@ -686,7 +696,7 @@ Recover(p) ==
            IF p = Coordinator
              THEN <<Forced([type |-> "Started", epoch |-> next])>> ELSE <<>>,
            Concatenated(Map(said, TransactionsInOrder)))
-      /\ UNCHANGED <<begun, cut, begins, faults>>
+      /\ UNCHANGED <<begun, cut, faults>>
 
 (***************************************************************************)
 (* Somebody asks for the outcome: it has failed, and is told what is       *)
@@ -701,27 +711,28 @@ Answer(m) ==
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
-(*                           The application                               *)
+(*                           The client                                    *)
 (***************************************************************************)
 
 (***************************************************************************)
 (* It gives up at a participant that has not voted, or at the coordinator  *)
 (* while that still may abort.                                             *)
 (***************************************************************************)
-GiveUp(p, t) ==
-  LET k == knows[p][t]
-  IN  /\ Aborts /\ HasBegun(t)
-      /\ TakesInput(p)
+GiveUp(m) ==
+  LET p == m.to
+      t == m.transaction
+      k == KnownTo(m)
+  IN  /\ Receives(m, "Abort")
       /\ \/ k.standing = "working" /\ TakeOwn(p, t, Settle(p, t, "Abort"))
          \/ p = Coordinator /\ k.round = "votes" /\ Abort(t)
 
 (***************************************************************************)
 (* It asks again for a commit that is decided, and is told again.          *)
 (***************************************************************************)
-TellAgain(t) ==
-  LET k == knows[Coordinator][t]
-  IN  /\ HasBegun(t) /\ HasWorked(t)
-      /\ TakesInput(Coordinator)
+TellAgain(m) ==
+  LET t == m.transaction
+      k == KnownTo(m)
+  IN  /\ Receives(m, "Commit")
       /\ k.standing \in Finished
       /\ TakeOwn(Coordinator, t, Say(k, <<Tell(Coordinator, t, k.standing)>>))
 
@@ -730,44 +741,48 @@ TellAgain(t) ==
 (* does not know, to work for or give up what it is bound by or what is    *)
 (* finished.                                                               *)
 (***************************************************************************)
-Refuse(p, t) ==
-  LET k == knows[p][t]
+Refuse(m) ==
+  LET p == m.to
+      t == m.transaction
+      k == KnownTo(m)
       why == CASE k.standing = "unknown" -> "refused as unknown"
                [] k.standing \in Finished -> "refused as finished"
                [] OTHER -> "refused as prepared"
-      mayAsk == CASE Aborts -> TRUE
-                  [] ~Aborts /\ p = Coordinator ->
-                       k.standing = "unknown" /\ HasWorked(t)
-                  [] OTHER -> k.standing # "unknown"
-  IN  /\ HasBegun(t)
-      /\ TakesInput(p)
-      /\ mayAsk
-      /\ k.standing # "working" /\ k.round # "votes"
+  IN  /\ \/ Receives(m, "Commit") /\ k.standing = "unknown"
+         \/ Receives(m, "Work") /\ k.standing \notin {"unknown", "working"}
+         \/ Receives(m, "Abort") /\ k.standing # "working" /\ k.round # "votes"
       /\ TakeOwn(p, t, Say(k, <<Tell(p, t, why)>>))
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
-(*                               Timers                                    *)
+(* Timers                                                                  *)
 (*                                                                         *)
 (* Asynchronous timers fire whenever they are set.  Accurate ones fire     *)
-(* only at rest: where no message can arrive and nothing is left to flush, *)
-(* so that they are longer than all that is on its way.  Where messages    *)
-(* are received again and again there is no such rest.                     *)
+(* only at rest: where nothing is left to flush, and no message of a       *)
+(* process can arrive, so that they are longer than all that is on its     *)
+(* way.  A duplicate counts only if it has an effect.                      *)
 (***************************************************************************)
+Receive(m) ==
+  CASE m.type = "Prepare" -> CastVote(m)
+    [] m.type = "Vote" -> CountVote(m)
+    [] m.type = "PreCommit" -> BecomeCommittable(m)
+    [] m.type = "Acknowledge" -> CountAcknowledge(m)
+    [] m.type = "Decision" -> Learn(m)
+    [] m.type = "Elected" -> AcceptElection(m)
+    [] m.type = "StateRequest" -> Report(m)
+    [] m.type = "StateReport" -> CountReport(m)
+    [] m.type = "Inquire" -> Answer(m)
 
 AtRest ==
   /\ \A p \in Processes : pending[p] = <<>>
-  /\ \A m \in messages : m.to \notin up \/ Apart(m.from, m.to)
+  /\ \A m \in messages : m.from # Client /\ m.to \in up =>
+       Duplicates /\ ~ENABLED <<Receive(m)>>_vars
 
-MayFire(p) ==
-  /\ TakesInput(p)
-  /\ CASE Timers = "never" -> FALSE
-       [] Timers = "asynchronous" -> TRUE
-       [] Timers = "accurate" -> AtRest
+MayFire == Accurate => AtRest
 
 Deadline(t) ==
   /\ Expires(t)
-  /\ MayFire(Coordinator)
+  /\ MayFire
   /\ Abort(t)
 
 (***************************************************************************)
@@ -779,7 +794,7 @@ Resend(p, t) ==
                 [] k.round = "reports" -> "StateRequest"
                 [] k.round = "acknowledgements" -> "PreCommit"
   IN  /\ IsUndecided(k) /\ k.round # "votes"
-      /\ MayFire(p)
+      /\ MayFire
       /\ TakeOwn(p, t, Say(k, SendAll(type, p, Awaited(k), t)))
 
 (***************************************************************************)
@@ -790,8 +805,8 @@ Suspect(p, q, t) ==
   LET k == knows[p][t]
   IN  /\ IsUndecided(k) /\ k.round # "votes"
       /\ q \in Awaited(k)
-      /\ Timers = "accurate" => q \notin up \/ Apart(p, q)
-      /\ MayFire(p)
+      /\ Accurate => q \notin up \/ Apart(p, q, cut)
+      /\ MayFire
       /\ TakeOwn(p, t, Fails(p, t, k, q))
 
 (***************************************************************************)
@@ -799,7 +814,7 @@ Suspect(p, q, t) ==
 (***************************************************************************)
 Inquire(p, t) ==
   /\ knows[p][t].standing = "recovering"
-  /\ MayFire(p)
+  /\ MayFire
   /\ TakeOwn(p, t, Say(knows[p][t], InquireOfAll(p, t)))
 
 -----------------------------------------------------------------------------
@@ -816,54 +831,46 @@ Flush(p) ==
   /\ disk' = [disk EXCEPT ![p] = Apply(@, Head(pending[p]).record)]
   /\ pending' = [pending EXCEPT ![p] = Tail(@)]
   /\ Hear(Head(pending[p]).waiting, {})
-  /\ UNCHANGED <<processVariables, cut, begins, faults>>
+  /\ UNCHANGED <<processVariables, cut, faults>>
 
 (***************************************************************************)
-(* A crash leaves the disk, and what others have heard.  It may cut short  *)
-(* what its process has just sent: any part of what is in flight goes with *)
-(* it.  Where messages are received again and again, none has to be        *)
-(* received.                                                               *)
+(* A crash leaves the disk, and what others have heard.  With asynchronous *)
+(* timers, crashes are not counted: CrashesMax limits how many processes   *)
+(* are down at once, and the coordinator's epochs.                         *)
 (***************************************************************************)
 Crash(p) ==
   /\ p \in up
   /\ crashes < CrashesMax
-  /\ Cardinality(Processes \ up) < DownMax
+  /\ Cardinality(Processes \ up) < CrashesMax
   /\ up' = up \ {p}
-  /\ crashes' = crashes + 1
+  /\ crashes' = IF Accurate THEN crashes + 1 ELSE crashes
   /\ knows' = [knows EXCEPT ![p] = NothingKnown]
   /\ epoch' = IF p = Coordinator THEN 0 ELSE epoch
   /\ begun' = IF p = Coordinator THEN 0 ELSE begun
   /\ pending' = [pending EXCEPT ![p] = <<>>]
-  /\ \E lost \in SUBSET {m \in messages : m.from = p /\ ~Duplicates} :
-       messages' = messages \ lost
-  /\ UNCHANGED <<disk, cut, begins, told, drops, partitions>>
+  /\ messages' = Deliverable(messages, up', cut)
+  /\ UNCHANGED <<disk, cut, told, drops>>
 
 (***************************************************************************)
-(* A message is lost for ever, unless it is sent again.                    *)
+(* A message is lost, until it is sent again.  A crash may cut short a     *)
+(* broadcast, so the messages of a sender that is down are not counted.    *)
+(* Asynchronous timers do not wait for messages, and need no such step.    *)
 (***************************************************************************)
 Drop(m) ==
-  /\ drops < DropsMax
+  /\ Accurate /\ m.from # Client
+  /\ drops' = IF m.from \in up THEN drops + 1 ELSE drops
+  /\ drops' <= DropsMax
   /\ messages' = messages \ {m}
-  /\ drops' = drops + 1
-  /\ UNCHANGED <<processVariables, diskVariables, cut, begins, told, crashes,
-                 partitions>>
+  /\ UNCHANGED <<processVariables, diskVariables, cut, told, crashes>>
 
 (***************************************************************************)
-(* The network parts: no message crosses; what is in flight waits.         *)
+(* The network parts, forever.  The client reaches both sides.             *)
 (***************************************************************************)
 Partition(side) ==
-  /\ cut = {} /\ side # {}
-  /\ partitions < PartitionsMax
+  /\ Partitions /\ cut = {} /\ side # {}
   /\ cut' = side
-  /\ partitions' = partitions + 1
-  /\ UNCHANGED <<processVariables, diskVariables, messages, begins, told,
-                 crashes, drops>>
-
-Heal ==
-  /\ Heals /\ cut # {}
-  /\ cut' = {}
-  /\ UNCHANGED <<processVariables, diskVariables, messages, begins, told,
-                 faults>>
+  /\ messages' = Deliverable(messages, up, side)
+  /\ UNCHANGED <<processVariables, diskVariables, told, faults>>
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
@@ -872,26 +879,25 @@ Heal ==
 (***************************************************************************)
 Init ==
   LET started == [type |-> "Started", epoch |-> 1]
+      waits == LostWrites = "all"
   IN  /\ up = Processes
       /\ epoch = 1 /\ begun = 0
       /\ knows = [p \in Processes |-> NothingKnown]
       /\ disk = [p \in Processes |->
-           [epoch |-> IF p = Coordinator /\ ~Buffered THEN 1 ELSE 0,
+           [epoch |-> IF p = Coordinator /\ ~waits THEN 1 ELSE 0,
             remembered |-> [t \in Transactions |-> "unknown"]]]
       /\ pending = [p \in Processes |->
-           IF p = Coordinator /\ Buffered THEN <<Forced(started)>> ELSE <<>>]
-      /\ messages = {}
+           IF p = Coordinator /\ waits THEN <<Forced(started)>> ELSE <<>>]
+      /\ messages = Request
       /\ cut = {}
-      /\ begins = 0
       /\ told = [t \in Transactions |-> [fact \in Facts |-> {}]]
       /\ crashes = 0
       /\ drops = 0
-      /\ partitions = 0
 
 Next ==
-  \/ Begin
-  \/ \E p \in Participants, t \in Transactions : Work(p, t)
-  \/ \E t \in Transactions : RequestVotes(t)
+  \/ \E m \in messages : Begin(m)
+  \/ \E m \in messages : Work(m)
+  \/ \E m \in messages : RequestVotes(m)
   \/ \E m \in messages : CastVote(m)
   \/ \E m \in messages : CountVote(m)
   \/ \E m \in messages : BecomeCommittable(m)
@@ -902,9 +908,9 @@ Next ==
   \/ \E m \in messages : CountReport(m)
   \/ \E p \in Processes : Recover(p)
   \/ \E m \in messages : Answer(m)
-  \/ \E p \in Processes, t \in Transactions : GiveUp(p, t)
-  \/ \E t \in Transactions : TellAgain(t)
-  \/ \E p \in Processes, t \in Transactions : Refuse(p, t)
+  \/ \E m \in messages : GiveUp(m)
+  \/ \E m \in messages : TellAgain(m)
+  \/ \E m \in messages : Refuse(m)
   \/ \E t \in Transactions : Deadline(t)
   \/ \E p \in Processes, t \in Transactions : Resend(p, t)
   \/ \E p, q \in Processes, t \in Transactions : Suspect(p, q, t)
@@ -913,7 +919,6 @@ Next ==
   \/ \E p \in Processes : Crash(p)
   \/ \E m \in messages : Drop(m)
   \/ \E side \in SUBSET Participants : Partition(side)
-  \/ Heal
 
 Spec == Init /\ [][Next]_vars
 
@@ -924,29 +929,16 @@ Spec == Init /\ [][Next]_vars
 (* Spec lets everything stop at any moment.  To show that something will   *)
 (* happen, one has to assume of some actions that they do not stay enabled *)
 (* for ever without being taken.  Nothing is assumed of crashes, drops,    *)
-(* partitions and the application: they need not happen.                   *)
+(* partitions and the client: they need not happen.                        *)
 (***************************************************************************)
 
 (***************************************************************************)
-(* A process receives a message: all that may come of it.                  *)
+(* Each link delivers at last, if its receiver stays up.                   *)
 (***************************************************************************)
-Receive(m) ==
-  /\ m \in messages
-  /\ CASE m.type = "Prepare" -> CastVote(m)
-       [] m.type = "Vote" -> CountVote(m)
-       [] m.type = "PreCommit" -> BecomeCommittable(m)
-       [] m.type = "Acknowledge" -> CountAcknowledge(m)
-       [] m.type = "Decision" -> Learn(m)
-       [] m.type = "Elected" -> AcceptElection(m)
-       [] m.type = "StateRequest" -> Report(m)
-       [] m.type = "StateReport" -> CountReport(m)
-       [] m.type = "Inquire" -> Answer(m)
+Deliver(p, q) == \E m \in messages : m.from = p /\ m.to = q /\ Receive(m)
 
-(***************************************************************************)
-(* A message that is not lost arrives at last, if its receiver stays up    *)
-(* and can be reached.                                                     *)
-(***************************************************************************)
-FairDelivery == \A m \in Message : WF_vars(Receive(m))
+FairDelivery == \A p \in Processes : \A q \in Processes \ {p} :
+  WF_vars(Deliver(p, q))
 
 (***************************************************************************)
 (* Clocks run: whoever waits stops waiting at last, says again what may be *)
@@ -980,17 +972,13 @@ FairFlushes == \A p \in Processes : WF_vars(Flush(p))
 (***************************************************************************)
 FairRecovery == \A p \in Processes : WF_vars(Recover(p))
 
-(***************************************************************************)
-(* A network that can heal does.                                           *)
-(***************************************************************************)
-FairHealing == WF_vars(Heal)
-
 Fairness ==
   /\ FairDelivery
   /\ FairTimers
   /\ FairFlushes
   /\ FairRecovery
-  /\ FairHealing
+
+UnfairSpec == Spec
 
 FairSpec == Spec /\ Fairness
 
@@ -1051,13 +1039,11 @@ TypeOK ==
        /\ pending[p][i].forced \in BOOLEAN
        /\ Range(pending[p][i].waiting) \subseteq Message \union Output
        /\ pending[p][i].forced \/ pending[p][i].waiting = <<>>
-  /\ messages \subseteq Message
+  /\ messages \subseteq Message \union Request
   /\ cut \subseteq Participants
-  /\ begins \in 0..TransactionsMax
   /\ told \in [Transactions -> [Facts -> SUBSET Processes]]
   /\ crashes \in 0..CrashesMax
   /\ drops \in 0..DropsMax
-  /\ partitions \in 0..PartitionsMax
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
@@ -1087,5 +1073,7 @@ RecoveredLearn ==
 (***************************************************************************)
 AllCommit ==
   \A t \in Transactions :
-    IsOperational(Coordinator, t) ~> told[t]["committed"] = Processes
+    /\ IsOperational(Coordinator, t)
+    /\ \A p \in Participants : knows[p][t].standing = "working"
+    ~> told[t]["committed"] = Processes
 =============================================================================

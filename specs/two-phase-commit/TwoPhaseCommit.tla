@@ -14,32 +14,32 @@ EXTENDS Naturals, Sequences, FiniteSets
 
 CONSTANTS
   Participants,     \* The participants: {1, ..., n}.
-  TransactionsMax,  \* How many transactions the application asks for.
+  TransactionsMax,  \* How many transactions the client asks for.
+  Later,            \* Whether it asks for one more in the second epoch.
   Cooperative,      \* Whether a participant in doubt asks its peers too.
-  Aborts,           \* Whether the application may abort.
-  Timeouts,         \* Whether timers fire: any that is set, at any moment.
-  Buffered,         \* Whether records become durable in steps of their own.
-  PendingMax,       \* With so many pending records, a process takes no input.
-  CrashesMax,       \* How many crashes there may be.
-  DownMax,          \* How many processes may be down at once.
-  Recovery,         \* Whether a process that is down may come up again.
-  DropsMax          \* How many messages may be lost for ever.
-
-ASSUME
-  /\ Participants = 1..Cardinality(Participants)
-  /\ {Cooperative, Aborts, Timeouts, Buffered, Recovery} \subseteq BOOLEAN
-  /\ TransactionsMax \in Nat \ {0} /\ PendingMax \in Nat \ {0}
-  /\ CrashesMax \in Nat /\ DownMax \in Nat /\ DropsMax \in Nat
+  MayCrash,         \* The processes that may crash, any number of times.
+  Restarts,         \* How often the coordinator may enter a new epoch.
+  LostWrites,       \* Which writes a crash can lose: see WriteAndSay.
+  Losses            \* Whether the loss of a message is a step.
 
 Coordinator == 0
 Processes == {Coordinator} \union Participants
+Client == Cardinality(Processes)
+
+ASSUME
+  /\ Participants = 1..Cardinality(Participants)
+  /\ {Later, Cooperative, Losses} \subseteq BOOLEAN
+  /\ TransactionsMax \in Nat \ {0} /\ Restarts \in Nat
+  /\ MayCrash \subseteq Processes
+  /\ LostWrites \in {"none", "lazy", "all"}
 
 (***************************************************************************)
 (* A transaction's name is the coordinator's epoch, which grows with each  *)
 (* of its starts, and a number within the epoch.                           *)
 (***************************************************************************)
-Epochs == 1..(IF Recovery THEN CrashesMax + 1 ELSE 1)
-Transactions == Epochs \X (1..TransactionsMax)
+Epochs == 1..(Restarts + 1)
+Transactions ==
+  ({1} \X (1..TransactionsMax)) \union (IF Later THEN {<<2, 1>>} ELSE {})
 Nothing == <<0, 0>>     \* A name before all others.
 
 Before(t, u) == t[1] < u[1] \/ (t[1] = u[1] /\ t[2] < u[2])
@@ -75,15 +75,33 @@ Message ==
         transaction : Transactions]
 
 (***************************************************************************)
-(* What a process tells the application: a fact, which the application     *)
-(* remembers, or that it refuses a request, which changes nothing.         *)
+(* The client's requests are in the network from the start, so each        *)
+(* arrives at any moment, any number of times, or never.  With several     *)
+(* transactions, the client may also ask any process to abort.             *)
 (***************************************************************************)
-Facts == {"begun", "working", "prepared", "committed", "aborted"}
-Refusals ==
-  {"refused as unknown", "refused as prepared", "refused as finished"}
+Request ==
+       [type : {"Begin"}, from : {Client}, to : {Coordinator}]
+  \union
+       [type : {"Work"}, from : {Client}, to : Participants,
+        transaction : Transactions]
+  \union
+       [type : {"Commit"}, from : {Client}, to : {Coordinator},
+        transaction : Transactions]
+  \union
+       [type : {"Abort"}, from : {Client},
+        to : IF TransactionsMax > 1 THEN Processes ELSE {},
+        transaction : Transactions]
+
+(***************************************************************************)
+(* What a process tells the client: a fact, which the properties read, or  *)
+(* a reply, which changes nothing.                                         *)
+(***************************************************************************)
+Facts == {"prepared", "committed", "aborted"}
+Replies == {"begun", "working", "refused as unknown", "refused as prepared",
+            "refused as finished"}
 Output ==
   [type : {"Output"}, from : Processes, transaction : Transactions,
-   fact : Facts \union Refusals]
+   fact : Facts \union Replies]
 
 (***************************************************************************)
 (* What processes write.  The coordinator: Started (forced: its epoch),    *)
@@ -125,19 +143,16 @@ VARIABLES
                    \* does not remove it: it may be received again, late, or
                    \* never.
 
-  begins,          \* How often the application has asked to begin.
-  told,            \* told[t][f]: who has told the application fact f of t.
+  told,            \* told[t][f]: who has told the client fact f of t.
                    \* Crashes do not erase it.
 
-  crashes,         \* How many crashes there were.
-  drops            \* How many messages were lost for ever.
+  stable           \* Whether faults have ended.  Only FairSpec sets it.
 
 coordinatorVariables == <<epoch, begun, phase, yes, unacknowledged>>
 participantVariables == <<status, watermark>>
 diskVariables == <<disk, pending>>
-faults == <<crashes, drops>>
 vars == <<up, coordinatorVariables, participantVariables, diskVariables,
-          messages, begins, told, faults>>
+          messages, told, stable>>
 
 Phase == {"unknown", "working", "voting", "committed"}
 Status == {"unknown", "working", "prepared", "committed", "aborted"}
@@ -159,9 +174,8 @@ ParticipantsInOrder(S) ==
   IN  SelectSeq(all, LAMBDA p : p \in S)
 
 TransactionsInOrder(S) ==
-  LET count == Cardinality(Transactions)
-      all == [i \in 1..count |-> <<((i - 1) \div TransactionsMax) + 1,
-                                   ((i - 1) % TransactionsMax) + 1>>]
+  LET all == [number \in 1..TransactionsMax |-> <<1, number>>]
+             \o <<<<2, 1>>>>
   IN  SelectSeq(all, LAMBDA t : t \in S)
 
 Map(Function(_), s) == [i \in DOMAIN s |-> Function(s[i])]
@@ -198,7 +212,7 @@ ApplyAll(held, queue) ==
 -----------------------------------------------------------------------------
 (***************************************************************************)
 (* A step of a process writes records and then says things: it sends       *)
-(* messages and tells the application.                                     *)
+(* messages and tells the client.                                          *)
 (***************************************************************************)
 Forced(record) == [record |-> record, forced |-> TRUE, waiting |-> <<>>]
 Lazy(record) == [record |-> record, forced |-> FALSE, waiting |-> <<>>]
@@ -232,35 +246,36 @@ Hear(said) ==
 (***************************************************************************)
 (* Durable before told: while a forced record is pending, whatever its     *)
 (* process says waits for the last one, behind what waits there already;   *)
-(* what waits already need not wait twice.  A disk that does not buffer    *)
-(* has every record durable at the end of the step that wrote it.          *)
+(* what waits already need not wait twice.                                 *)
+(*                                                                         *)
+(* With LostWrites = "none", every record is durable at the end of the     *)
+(* step that wrote it.  With "lazy", the records up to the last forced one *)
+(* are, because the process says nothing until then.  With "all", each     *)
+(* record stays pending until Flush.                                       *)
 (***************************************************************************)
 WriteAndSay(p, written, said) ==
   LET queue == pending[p] \o written
       forced == {i \in DOMAIN queue : queue[i].forced}
       waiting == UNION {Range(queue[i].waiting) : i \in DOMAIN queue}
       new == SelectSeq(said, LAMBDA s : s \notin waiting)
-  IN  CASE ~Buffered ->
-             /\ disk' = [disk EXCEPT ![p] = ApplyAll(@, written)]
-             /\ Hear(said)
-             /\ UNCHANGED pending
-        [] Buffered /\ forced = {} ->
-             /\ pending' = [pending EXCEPT ![p] = queue]
-             /\ Hear(said)
-             /\ UNCHANGED disk
-        [] Buffered /\ forced # {} ->
-             /\ pending' = [pending EXCEPT ![p] =
+      synced == IF LostWrites = "none" THEN Len(queue)
+                                       ELSE Last(forced \union {0})
+  IN  IF LostWrites = "all" /\ forced # {}
+        THEN /\ pending' = [pending EXCEPT ![p] =
                   [queue EXCEPT ![Last(forced)].waiting = @ \o new]]
              /\ UNCHANGED <<disk, messages, told>>
+        ELSE /\ disk' = [disk EXCEPT ![p] =
+                  ApplyAll(@, SubSeq(queue, 1, synced))]
+             /\ pending' = [pending EXCEPT ![p] =
+                  SubSeq(queue, synced + 1, Len(queue))]
+             /\ Hear(said)
 
 Say(p, said) == WriteAndSay(p, <<>>, said)
 
-TakesInput(p) == p \in up /\ Len(pending[p]) < PendingMax
+Receives(m, type) == m.type = type /\ m.to \in up
 
-Receives(m, type) == m.type = type /\ TakesInput(m.to)
-
-CoordinatorStep == UNCHANGED <<up, participantVariables, faults>>
-ParticipantStep == UNCHANGED <<up, coordinatorVariables, begins, faults>>
+CoordinatorStep == UNCHANGED <<up, participantVariables, stable>>
+ParticipantStep == UNCHANGED <<up, coordinatorVariables, stable>>
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
@@ -268,44 +283,40 @@ ParticipantStep == UNCHANGED <<up, coordinatorVariables, begins, faults>>
 (***************************************************************************)
 
 (***************************************************************************)
-(* The application asks for a transaction.  The name is new: within an     *)
+(* The client asks for a transaction.  The name is new: within an          *)
 (* epoch numbers only grow, and the epoch is durable before anyone hears   *)
 (* of the name.                                                            *)
 (***************************************************************************)
-Begin ==
+Begin(m) ==
   LET t == <<epoch, begun + 1>>
-  IN  /\ begins < TransactionsMax
-      /\ TakesInput(Coordinator)
-      /\ begins' = begins + 1
+  IN  /\ Receives(m, "Begin")
+      /\ t \in Transactions
       /\ begun' = begun + 1
       /\ phase' = [phase EXCEPT ![t] = "working"]
       /\ Say(Coordinator, <<Tell(Coordinator, t, "begun")>>)
       /\ UNCHANGED <<epoch, yes, unacknowledged>>
       /\ CoordinatorStep
 
-HasBegun(t) == told[t]["begun"] # {}
-HasWorked(t) == told[t]["working"] = Participants
-
 (***************************************************************************)
-(* The first phase.  The application asks to commit what all participants  *)
-(* have worked on.  A participant may forget the outcomes before the       *)
-(* oldest transaction about which it may still be asked, because names     *)
-(* only grow.  After its acknowledgement, only a peer could ask it.        *)
+(* The first phase.  The client asks to commit.  A participant may forget  *)
+(* the outcomes before the oldest transaction about which it may still be  *)
+(* asked, because names only grow.  After its acknowledgement, only a peer *)
+(* could ask it.                                                           *)
 (***************************************************************************)
-Prepare(t) ==
-  LET MayBeAsked(p, u) ==
+Prepare(m) ==
+  LET t == m.transaction
+      MayBeAsked(p, u) ==
         /\ phase[u] # "unknown"
         /\ phase[u] = "committed" => Cooperative \/ p \in unacknowledged[u]
       Oldest(p) ==
         Head(TransactionsInOrder({u \in Transactions : MayBeAsked(p, u)}))
       Ask(p) == [type |-> "Prepare", from |-> Coordinator, to |-> p,
                  transaction |-> t, retiredBelow |-> Oldest(p)]
-  IN  /\ HasBegun(t) /\ HasWorked(t)
-      /\ TakesInput(Coordinator)
+  IN  /\ Receives(m, "Commit")
       /\ phase[t] = "working"
       /\ phase' = [phase EXCEPT ![t] = "voting"]
       /\ Say(Coordinator, Map(Ask, ParticipantsInOrder(Participants)))
-      /\ UNCHANGED <<epoch, begun, yes, unacknowledged, begins>>
+      /\ UNCHANGED <<epoch, begun, yes, unacknowledged>>
       /\ CoordinatorStep
 
 (***************************************************************************)
@@ -317,7 +328,7 @@ CountYes(m) ==
       /\ phase[t] = "voting"
       /\ yes[t] \union {m.from} # Participants
       /\ yes' = [yes EXCEPT ![t] = @ \union {m.from}]
-      /\ UNCHANGED <<epoch, begun, phase, unacknowledged, begins>>
+      /\ UNCHANGED <<epoch, begun, phase, unacknowledged>>
       /\ UNCHANGED <<diskVariables, messages, told>>
       /\ CoordinatorStep
 
@@ -337,7 +348,7 @@ Commit(m) ==
       /\ WriteAndSay(Coordinator, <<Forced(About("Commit", t))>>,
            Append(DecisionToAll(Participants, t, "Commit"),
                   Tell(Coordinator, t, "committed")))
-      /\ UNCHANGED <<epoch, begun, begins>>
+      /\ UNCHANGED <<epoch, begun>>
       /\ CoordinatorStep
 
 (***************************************************************************)
@@ -350,7 +361,7 @@ Forget(t, receivers) ==
   /\ yes' = [yes EXCEPT ![t] = {}]
   /\ Say(Coordinator, Append(DecisionToAll(receivers, t, "Abort"),
                              Tell(Coordinator, t, "aborted")))
-  /\ UNCHANGED <<epoch, begun, unacknowledged, begins>>
+  /\ UNCHANGED <<epoch, begun, unacknowledged>>
   /\ CoordinatorStep
 
 InFirstPhase(t) == IF phase[t] = "voting" THEN Participants ELSE {}
@@ -365,21 +376,19 @@ CountNo(m) ==
       /\ Forget(t, Participants \ {m.from})
 
 (***************************************************************************)
-(* The application gives up.  Without a decision, the coordinator may.     *)
+(* The client gives up.  Without a decision, the coordinator may.          *)
 (***************************************************************************)
-Abort(t) ==
-  /\ Aborts /\ HasBegun(t)
-  /\ TakesInput(Coordinator)
-  /\ phase[t] \in {"working", "voting"}
-  /\ Forget(t, InFirstPhase(t))
+Abort(m) ==
+  LET t == m.transaction
+  IN  /\ Receives(m, "Abort") /\ m.to = Coordinator
+      /\ phase[t] \in {"working", "voting"}
+      /\ Forget(t, InFirstPhase(t))
 
 (***************************************************************************)
 (* A transaction is undecided for too long.  Without a decision, the       *)
 (* coordinator may abort: that it has some Yes votes binds only the voters.*)
 (***************************************************************************)
 Deadline(t) ==
-  /\ Timeouts
-  /\ TakesInput(Coordinator)
   /\ phase[t] \in {"working", "voting"}
   /\ Forget(t, InFirstPhase(t))
 
@@ -397,18 +406,16 @@ CountAcknowledge(m) ==
       /\ phase' = [phase EXCEPT ![t] = IF left = {} THEN "unknown" ELSE @]
       /\ WriteAndSay(Coordinator,
            IF left = {} THEN <<Lazy(About("End", t))>> ELSE <<>>, <<>>)
-      /\ UNCHANGED <<epoch, begun, yes, begins>>
+      /\ UNCHANGED <<epoch, begun, yes>>
       /\ CoordinatorStep
 
 (***************************************************************************)
 (* Somebody has not acknowledged a commit for too long.                    *)
 (***************************************************************************)
 Resend(t) ==
-  /\ Timeouts
-  /\ TakesInput(Coordinator)
   /\ phase[t] = "committed"
   /\ Say(Coordinator, DecisionToAll(unacknowledged[t], t, "Commit"))
-  /\ UNCHANGED <<coordinatorVariables, begins>>
+  /\ UNCHANGED coordinatorVariables
   /\ CoordinatorStep
 
 (***************************************************************************)
@@ -422,36 +429,35 @@ Answer(m) ==
   IN  /\ Receives(m, "Inquire") /\ m.to = Coordinator
       /\ phase[t] \in {"unknown", "committed"}
       /\ Say(Coordinator, <<Decision(Coordinator, m.from, t, decision)>>)
-      /\ UNCHANGED <<coordinatorVariables, begins>>
+      /\ UNCHANGED coordinatorVariables
       /\ CoordinatorStep
 
 (***************************************************************************)
-(* The application asks again for a commit that is decided, and is told    *)
+(* The client asks again for a commit that is decided, and is told         *)
 (* again.                                                                  *)
 (***************************************************************************)
-TellAgain(t) ==
-  /\ HasBegun(t) /\ HasWorked(t)
-  /\ TakesInput(Coordinator)
-  /\ phase[t] = "committed"
-  /\ Say(Coordinator, <<Tell(Coordinator, t, "committed")>>)
-  /\ UNCHANGED <<coordinatorVariables, begins>>
+TellAgain(m) ==
+  /\ Receives(m, "Commit")
+  /\ phase[m.transaction] = "committed"
+  /\ Say(Coordinator, <<Tell(Coordinator, m.transaction, "committed")>>)
+  /\ UNCHANGED coordinatorVariables
   /\ CoordinatorStep
 
 (***************************************************************************)
-(* The application asks to commit or to abort what is not known here, or   *)
+(* The client asks to commit or to abort what is not known here, or        *)
 (* to abort what is committed.                                             *)
 (***************************************************************************)
-Refuse(t) ==
-  /\ HasBegun(t)
-  /\ TakesInput(Coordinator)
-  /\ \/ /\ Aborts \/ HasWorked(t)
-        /\ phase[t] = "unknown"
-        /\ Say(Coordinator, <<Tell(Coordinator, t, "refused as unknown")>>)
-     \/ /\ Aborts
-        /\ phase[t] = "committed"
-        /\ Say(Coordinator, <<Tell(Coordinator, t, "refused as finished")>>)
-  /\ UNCHANGED <<coordinatorVariables, begins>>
-  /\ CoordinatorStep
+Refuse(m) ==
+  LET t == m.transaction
+  IN  /\ Receives(m, "Commit") \/ Receives(m, "Abort")
+      /\ m.to = Coordinator
+      /\ \/ /\ phase[t] = "unknown"
+            /\ Say(Coordinator, <<Tell(Coordinator, t, "refused as unknown")>>)
+         \/ /\ phase[t] = "committed" /\ m.type = "Abort"
+            /\ Say(Coordinator,
+                   <<Tell(Coordinator, t, "refused as finished")>>)
+      /\ UNCHANGED coordinatorVariables
+      /\ CoordinatorStep
 
 (***************************************************************************)
 (* The coordinator comes up again, in a new epoch.  What its disk has as   *)
@@ -460,7 +466,8 @@ Refuse(t) ==
 RecoverCoordinator ==
   LET held == disk[Coordinator]
       next == held.epoch + 1
-  IN  /\ Recovery /\ Coordinator \notin up
+  IN  /\ ~stable /\ Coordinator \notin up
+      /\ next \in Epochs
       /\ up' = up \union {Coordinator}
       /\ epoch' = next
       /\ phase' = [t \in Transactions |->
@@ -471,7 +478,7 @@ RecoverCoordinator ==
            <<Forced([type |-> "Started", epoch |-> next])>>,
            Map(LAMBDA t : Tell(Coordinator, t, "committed"),
                TransactionsInOrder(held.committed)))
-      /\ UNCHANGED <<begun, yes, participantVariables, begins, faults>>
+      /\ UNCHANGED <<begun, yes, participantVariables, stable>>
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
@@ -489,17 +496,18 @@ Standing(statuses, below, t) ==
 StandingAt(p, t) == Standing(status[p], watermark[p], t)
 
 (***************************************************************************)
-(* The application works here for a transaction, for the first time or     *)
+(* The client works here for a transaction, for the first time or          *)
 (* again.  Work is volatile: a crash loses it.                             *)
 (***************************************************************************)
-Work(p, t) ==
-  /\ HasBegun(t)
-  /\ TakesInput(p)
-  /\ StandingAt(p, t) \in {"unknown", "working"}
-  /\ status' = [status EXCEPT ![p][t] = "working"]
-  /\ Say(p, <<Tell(p, t, "working")>>)
-  /\ UNCHANGED watermark
-  /\ ParticipantStep
+Work(m) ==
+  LET p == m.to
+      t == m.transaction
+  IN  /\ Receives(m, "Work")
+      /\ StandingAt(p, t) \in {"unknown", "working"}
+      /\ status' = [status EXCEPT ![p][t] = "working"]
+      /\ Say(p, <<Tell(p, t, "working")>>)
+      /\ UNCHANGED watermark
+      /\ ParticipantStep
 
 (***************************************************************************)
 (* A Prepare comes with leave to forget outcomes before some name.  If     *)
@@ -627,13 +635,12 @@ AbortAlone(p, t, answer) ==
   /\ ParticipantStep
 
 (***************************************************************************)
-(* The application gives up at a participant that still works.             *)
+(* The client gives up at a participant that still works.                  *)
 (***************************************************************************)
-AbortWork(p, t) ==
-  /\ Aborts /\ HasBegun(t)
-  /\ TakesInput(p)
-  /\ status[p][t] = "working"
-  /\ AbortAlone(p, t, <<>>)
+AbortWork(m) ==
+  /\ Receives(m, "Abort") /\ m.to # Coordinator
+  /\ status[m.to][m.transaction] = "working"
+  /\ AbortAlone(m.to, m.transaction, <<>>)
 
 (***************************************************************************)
 (* In doubt, and nothing heard: all that a participant can do is ask, the  *)
@@ -642,9 +649,7 @@ AbortWork(p, t) ==
 AskAround(p, t) ==
   LET peers == IF Cooperative THEN Participants \ {p} ELSE {}
       asked == <<Coordinator>> \o ParticipantsInOrder(peers)
-  IN  /\ Timeouts
-      /\ TakesInput(p)
-      /\ status[p][t] = "prepared"
+  IN  /\ status[p][t] = "prepared"
       /\ Say(p, Map(LAMBDA q : Inquire(p, q, t), asked))
       /\ UNCHANGED participantVariables
       /\ ParticipantStep
@@ -671,19 +676,21 @@ AnswerPeer(m) ==
             /\ ParticipantStep
 
 (***************************************************************************)
-(* The application asks for work, or to give up, where it is too late: the *)
+(* The client asks for work, or to give up, where it is too late: the      *)
 (* participant is bound by its promise, or the outcome is known.  Or to    *)
 (* give up what is not known here.                                         *)
 (***************************************************************************)
-RefuseWork(p, t) ==
-  LET standing == StandingAt(p, t)
+RefuseWork(m) ==
+  LET p == m.to
+      t == m.transaction
+      standing == StandingAt(p, t)
       why == CASE standing = "unknown" -> "refused as unknown"
                [] standing = "prepared" -> "refused as prepared"
                [] OTHER -> "refused as finished"
-  IN  /\ HasBegun(t)
-      /\ TakesInput(p)
+  IN  /\ Receives(m, "Work") \/ Receives(m, "Abort")
+      /\ p # Coordinator
       /\ standing # "working"
-      /\ Aborts \/ standing # "unknown"
+      /\ m.type = "Abort" \/ standing # "unknown"
       /\ Say(p, <<Tell(p, t, why)>>)
       /\ UNCHANGED participantVariables
       /\ ParticipantStep
@@ -695,13 +702,13 @@ RefuseWork(p, t) ==
 RecoverParticipant(p) ==
   LET held == disk[p]
       known == {t \in Transactions : held.status[t] # "unknown"}
-  IN  /\ Recovery /\ p \notin up
+  IN  /\ ~stable /\ p \notin up
       /\ up' = up \union {p}
       /\ status' = [status EXCEPT ![p] = held.status]
       /\ watermark' = [watermark EXCEPT ![p] = held.watermark]
       /\ Say(p, Map(LAMBDA t : Tell(p, t, held.status[t]),
                     TransactionsInOrder(known)))
-      /\ UNCHANGED <<coordinatorVariables, begins, faults>>
+      /\ UNCHANGED <<coordinatorVariables, stable>>
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
@@ -717,45 +724,39 @@ Flush(p) ==
   /\ disk' = [disk EXCEPT ![p] = Apply(@, Head(pending[p]).record)]
   /\ pending' = [pending EXCEPT ![p] = Tail(@)]
   /\ Hear(Head(pending[p]).waiting)
-  /\ UNCHANGED <<up, coordinatorVariables, participantVariables, begins,
-                 faults>>
-
-MayCrash(p) ==
-  /\ p \in up
-  /\ crashes < CrashesMax
-  /\ Cardinality(Processes \ up) < DownMax
+  /\ UNCHANGED <<up, coordinatorVariables, participantVariables, stable>>
 
 (***************************************************************************)
-(* A crash leaves the disk, and what others have heard.                    *)
+(* A crash leaves the disk, and what others have heard.  Only one process  *)
+(* is down at a time.                                                      *)
 (***************************************************************************)
+Crashes(p) ==
+  /\ ~stable /\ p \in MayCrash /\ up = Processes
+  /\ up' = up \ {p}
+  /\ pending' = [pending EXCEPT ![p] = <<>>]
+  /\ UNCHANGED <<disk, messages, told, stable>>
+
 CrashCoordinator ==
-  /\ MayCrash(Coordinator)
-  /\ up' = up \ {Coordinator}
-  /\ crashes' = crashes + 1
-  /\ pending' = [pending EXCEPT ![Coordinator] = <<>>]
+  /\ Crashes(Coordinator)
   /\ epoch' = 0 /\ begun' = 0
   /\ phase' = AllUnknown /\ yes' = Nobody /\ unacknowledged' = Nobody
-  /\ UNCHANGED <<participantVariables, disk, messages, begins, told, drops>>
+  /\ UNCHANGED participantVariables
 
 CrashParticipant(p) ==
-  /\ MayCrash(p)
-  /\ up' = up \ {p}
-  /\ crashes' = crashes + 1
-  /\ pending' = [pending EXCEPT ![p] = <<>>]
+  /\ Crashes(p)
   /\ status' = [status EXCEPT ![p] = AllUnknown]
   /\ watermark' = [watermark EXCEPT ![p] = Nothing]
-  /\ UNCHANGED <<coordinatorVariables, disk, messages, begins, told, drops>>
+  /\ UNCHANGED coordinatorVariables
 
 (***************************************************************************)
-(* A message is lost for ever, unless it is sent again.  Without this, a   *)
-(* message could always still come, and under fair delivery it would.      *)
+(* A message is lost, until it is sent again.  Safety needs no such step,  *)
+(* because a message need never arrive.                                    *)
 (***************************************************************************)
 Drop(m) ==
-  /\ drops < DropsMax
+  /\ ~stable /\ Losses
   /\ messages' = messages \ {m}
-  /\ drops' = drops + 1
   /\ UNCHANGED <<up, coordinatorVariables, participantVariables,
-                 diskVariables, begins, told, crashes>>
+                 diskVariables, told, stable>>
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
@@ -764,6 +765,7 @@ Drop(m) ==
 (***************************************************************************)
 Init ==
   LET started == [type |-> "Started", epoch |-> 1]
+      waits == LostWrites = "all"
   IN  /\ up = Processes
       /\ epoch = 1 /\ begun = 0
       /\ phase = AllUnknown /\ yes = Nobody /\ unacknowledged = Nobody
@@ -771,40 +773,38 @@ Init ==
       /\ watermark = [p \in Participants |-> Nothing]
       /\ disk = [p \in Processes |->
            IF p = Coordinator
-             THEN [epoch |-> IF Buffered THEN 0 ELSE 1, committed |-> {}]
+             THEN [epoch |-> IF waits THEN 0 ELSE 1, committed |-> {}]
              ELSE [status |-> AllUnknown, watermark |-> Nothing]]
       /\ pending = [p \in Processes |->
-           IF p = Coordinator /\ Buffered THEN <<Forced(started)>> ELSE <<>>]
-      /\ messages = {}
-      /\ begins = 0
+           IF p = Coordinator /\ waits THEN <<Forced(started)>> ELSE <<>>]
+      /\ messages = Request
       /\ told = [t \in Transactions |-> [fact \in Facts |-> {}]]
-      /\ crashes = 0
-      /\ drops = 0
+      /\ stable = FALSE
 
 Next ==
-  \/ Begin
-  \/ \E t \in Transactions : Prepare(t)
+  \/ \E m \in messages : Begin(m)
+  \/ \E m \in messages : Prepare(m)
   \/ \E m \in messages : CountYes(m)
   \/ \E m \in messages : Commit(m)
   \/ \E m \in messages : CountNo(m)
-  \/ \E t \in Transactions : Abort(t)
+  \/ \E m \in messages : Abort(m)
   \/ \E t \in Transactions : Deadline(t)
   \/ \E m \in messages : CountAcknowledge(m)
   \/ \E t \in Transactions : Resend(t)
   \/ \E m \in messages : Answer(m)
-  \/ \E t \in Transactions : TellAgain(t)
-  \/ \E t \in Transactions : Refuse(t)
+  \/ \E m \in messages : TellAgain(m)
+  \/ \E m \in messages : Refuse(m)
   \/ RecoverCoordinator
-  \/ \E p \in Participants, t \in Transactions : Work(p, t)
+  \/ \E m \in messages : Work(m)
   \/ \E m \in messages : VoteYes(m)
   \/ \E m \in messages : VoteNo(m)
   \/ \E m \in messages : IgnorePrepare(m)
   \/ \E m \in messages : ReceiveCommit(m)
   \/ \E m \in messages : ReceiveAbort(m)
-  \/ \E p \in Participants, t \in Transactions : AbortWork(p, t)
+  \/ \E m \in messages : AbortWork(m)
   \/ \E p \in Participants, t \in Transactions : AskAround(p, t)
   \/ \E m \in messages : AnswerPeer(m)
-  \/ \E p \in Participants, t \in Transactions : RefuseWork(p, t)
+  \/ \E m \in messages : RefuseWork(m)
   \/ \E p \in Participants : RecoverParticipant(p)
   \/ \E p \in Processes : Flush(p)
   \/ CrashCoordinator
@@ -815,65 +815,43 @@ Spec == Init /\ [][Next]_vars
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
-(*                               Fairness                                  *)
+(* Liveness is claimed only of runs that stabilise.  From then on nothing  *)
+(* fails, and nobody recovers: the coordinator may stay down forever.  The *)
+(* messages in flight are all lost, or none is.  With Losses, Drop loses   *)
+(* any others beforehand.                                                  *)
+(***************************************************************************)
+Stabilise ==
+  /\ ~stable /\ Participants \subseteq up
+  /\ stable' = TRUE
+  /\ messages' \in {messages, {}}
+  /\ UNCHANGED <<up, coordinatorVariables, participantVariables,
+                 diskVariables, told>>
+
+UnfairSpec == Init /\ [][Next \/ Stabilise]_vars
+
+Receive ==
+  \E m \in messages :
+    \/ VoteYes(m) \/ VoteNo(m) \/ IgnorePrepare(m)
+    \/ CountYes(m) \/ Commit(m) \/ CountNo(m)
+    \/ ReceiveCommit(m) \/ ReceiveAbort(m) \/ CountAcknowledge(m)
+    \/ Answer(m) \/ AnswerPeer(m)
+
+(***************************************************************************)
+(* Messages of processes arrive, timers fire and disks sync.  Nothing is   *)
+(* assumed of the client.                                                  *)
 (*                                                                         *)
-(* Spec lets everything stop at any moment.  To show that something will   *)
-(* happen, one has to assume of some actions that they do not stay enabled *)
-(* for ever without being taken: weak fairness.  Nothing is assumed of     *)
-(* crashes, of drops and of the application: they need not happen.         *)
-(*                                                                         *)
-(* Strong fairness would assume no more.  What is sent and told stays, but *)
-(* for drops, which are counted; transactions and records go one way, but  *)
-(* for crashes, which are counted too.  So no state comes again, and what  *)
-(* is enabled again and again is enabled from some moment on.              *)
+(* No state recurs after stabilisation: messages stay, and transactions    *)
+(* and records go one way.  Weak fairness of all deliveries together is    *)
+(* therefore as good as strong fairness of each.                           *)
 (***************************************************************************)
-
-(***************************************************************************)
-(* A process receives a message: all that may come of it.                  *)
-(***************************************************************************)
-Receive(m) ==
-  /\ m \in messages
-  /\ CASE m.type = "Prepare" -> VoteYes(m) \/ VoteNo(m) \/ IgnorePrepare(m)
-       [] m.type = "Vote" -> CountYes(m) \/ Commit(m) \/ CountNo(m)
-       [] m.type = "Decision" -> ReceiveCommit(m) \/ ReceiveAbort(m)
-       [] m.type = "Acknowledge" -> CountAcknowledge(m)
-       [] m.type = "Inquire" -> Answer(m) \/ AnswerPeer(m)
-
-(***************************************************************************)
-(* A message that is not lost arrives at last, if its receiver stays up.   *)
-(* Each message by itself: a network that delivers the one again and again *)
-(* and another never is as good as cut.                                    *)
-(***************************************************************************)
-FairDelivery == \A m \in Message : WF_vars(Receive(m))
-
-(***************************************************************************)
-(* A timer that stays set fires at last: clocks run.  How soon is left     *)
-(* open, and whether too soon.                                             *)
-(***************************************************************************)
-FairTimers ==
+Fairness ==
+  /\ WF_vars(Receive)
   /\ \A t \in Transactions : WF_vars(Deadline(t))
   /\ \A t \in Transactions : WF_vars(Resend(t))
   /\ \A p \in Participants, t \in Transactions : WF_vars(AskAround(p, t))
+  /\ \A p \in Processes : WF_vars(Flush(p))
 
-(***************************************************************************)
-(* A disk gets its work done, if its process stays up.                     *)
-(***************************************************************************)
-FairFlushes == \A p \in Processes : WF_vars(Flush(p))
-
-(***************************************************************************)
-(* A process that has crashed is restarted at last: somebody sees to it.   *)
-(***************************************************************************)
-FairRecovery ==
-  /\ WF_vars(RecoverCoordinator)
-  /\ \A p \in Participants : WF_vars(RecoverParticipant(p))
-
-Fairness ==
-  /\ FairDelivery
-  /\ FairTimers
-  /\ FairFlushes
-  /\ FairRecovery
-
-FairSpec == Spec /\ Fairness
+FairSpec == UnfairSpec /\ Fairness
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
@@ -929,67 +907,38 @@ TypeOK ==
        /\ pending[p][i].forced \in BOOLEAN
        /\ Range(pending[p][i].waiting) \subseteq Message \union Output
        /\ pending[p][i].forced \/ pending[p][i].waiting = <<>>
-  /\ messages \subseteq Message
-  /\ begins \in 0..TransactionsMax
+  /\ messages \subseteq Message \union Request
   /\ told \in [Transactions -> [Facts -> SUBSET Processes]]
-  /\ crashes \in 0..CrashesMax
-  /\ drops \in 0..DropsMax
+  /\ stable \in BOOLEAN
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
 (*                               Liveness                                  *)
 (***************************************************************************)
-InDoubt(p, t) == disk[p].status[t] = "prepared"
-Decided(p, t) == p \in told[t]["committed"] \union told[t]["aborted"]
+InDoubt(p) == {t \in Transactions : status[p][t] = "prepared"}
+NobodyIsInDoubt == \A p \in Participants : InDoubt(p) = {}
+Repaired == stable /\ up = Processes
 
 (***************************************************************************)
-(* AC5: if failures are repaired, all decide.  Of a participant that has   *)
-(* promised: it tells an outcome, and has it on disk.                      *)
+(* AC5: if failures are repaired, every participant that has promised      *)
+(* decides.                                                                *)
 (***************************************************************************)
-InDoubtDecides ==
-  \A p \in Participants, t \in Transactions :
-    InDoubt(p, t) ~> Decided(p, t) /\ ~InDoubt(p, t)
+NobodyStaysInDoubt == <>[](Repaired => NobodyIsInDoubt)
 
 (***************************************************************************)
-(* A commit need not be remembered for ever.                               *)
+(* The coordinator need not remember a transaction forever.                *)
 (***************************************************************************)
-CommitForgotten ==
-  \A t \in Transactions :
-    t \in disk[Coordinator].committed ~> t \notin disk[Coordinator].committed
+CoordinatorForgets == <>[](Repaired => phase = AllUnknown)
 
 (***************************************************************************)
-(* Nobody who has promised waits for ever for a process that is down: it   *)
-(* decides, or goes down itself.  InDoubtDecides implies it, and without   *)
-(* recovery two-phase commit has neither: it blocks.                       *)
+(* Participants decide even if the coordinator stays down.  Two-phase      *)
+(* commit violates this: it blocks.                                        *)
 (***************************************************************************)
-NonBlocking ==
-  \A p \in Participants, t \in Transactions :
-    InDoubt(p, t) ~> Decided(p, t) \/ p \notin up
+NonBlocking == <>[](stable => NobodyIsInDoubt)
 
 (***************************************************************************)
-(* If one participant knows, and stays up, all that stay up will know.     *)
-(* Under cooperative termination they do, also without the coordinator.    *)
+(* Under cooperative termination, a participant blocks only if all do.     *)
 (***************************************************************************)
-OneKnowsAllLearn ==
-  \A t \in Transactions, p \in Participants : \A q \in Participants \ {p} :
-    InDoubt(p, t) /\ Decided(q, t) ~> Decided(p, t) \/ ~({p, q} \subseteq up)
-
-(***************************************************************************)
-(* Where somebody has promised, everybody who took part tells an outcome,  *)
-(* the coordinator too.  This fails by design: an abort is presumed, and a *)
-(* coordinator that crashed before it logged has nothing left to decide.   *)
-(***************************************************************************)
-EverybodyDecides ==
-  \A p \in Processes, t \in Transactions :
-    /\ told[t]["prepared"] # {}
-    /\ p \in told[t]["prepared"] \union {Coordinator}
-    ~> Decided(p, t)
-
-(***************************************************************************)
-(* AC4: if nothing fails and all vote Yes, all commit.  That a timer fires *)
-(* too soon counts as a failure.                                           *)
-(***************************************************************************)
-AllCommit ==
-  \A t \in Transactions :
-    phase[t] = "voting" ~> told[t]["committed"] = Processes
+BlocksOnlyWithAll ==
+  <>[](stable => \A p, q \in Participants : InDoubt(p) = InDoubt(q))
 =============================================================================

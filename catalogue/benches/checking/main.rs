@@ -1,6 +1,6 @@
 //! How fast states are checked: distinct states a second.
 //!
-//! The same model under Quorate's search, Stateright's two searches and, for one instance, TLC.
+//! The same model under Quorate's search and Stateright's two searches, and one spec under TLC.
 //! A `System` is built again for each search, so filling its tables is timed too. All properties over states
 //! are evaluated in each; Quorate's explorer is also timed with properties of steps, and with claims about
 //! fair runs, which Stateright's do not have. The largest two are two-phase commit with 4 participants, two
@@ -168,7 +168,7 @@ fn searches<M>(
     }
 }
 
-/// Times TLC on the instance `two-crashes`, start-up included, if TLC is installed.
+/// Times TLC on `TwoPhaseCommit.two.cfg`, start-up included, if TLC is installed.
 fn tlc(group: &mut BenchmarkGroup<'_, WallTime>) {
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../specs/tlc");
     let run = |configuration: &str| {
@@ -177,12 +177,12 @@ fn tlc(group: &mut BenchmarkGroup<'_, WallTime>) {
         output.status.success().then_some(text)
     };
     if run("--find").is_none() {
-        return println!("two-crashes, TLC: not run, because TLC is missing: see tools/install");
+        return println!("TLC: not run, because TLC is missing: see tools/install");
     }
-    group.bench_function(BenchmarkId::new("two-crashes, TLC", 2), |bencher| {
+    group.bench_function(BenchmarkId::new("two participants, TLC", 2), |bencher| {
         bencher.iter(|| {
-            let output = run("TwoPhaseCommit.large-two-crashes.cfg").expect("TLC succeeds");
-            assert!(output.contains("78311 distinct states"), "{output}");
+            let output = run("TwoPhaseCommit.two.cfg").expect("TLC succeeds");
+            assert!(output.contains("5203 distinct states"), "{output}");
         });
     });
 }

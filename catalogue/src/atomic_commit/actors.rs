@@ -166,7 +166,7 @@ pub(crate) fn shown<P: Commitment>(model: Model<P>) -> ModelCheck<Model<P>> {
 
 /// What the processes have reported to the client. A crash does not erase it.
 #[derive(Clone, Debug, Default, Hash, PartialEq)]
-pub(crate) struct History {
+pub struct History {
     begun: BTreeSet<TransactionId>,
     /// Whether the coordinator has given one id to two transactions.
     pub reuses_id: bool,

@@ -15,6 +15,10 @@ pub(crate) mod cases;
 pub mod comparison;
 pub mod cost;
 
+// The comparison with TLC reads the model's history.
+#[doc(hidden)]
+pub use actors::History;
+
 use crate::presentation::{Bounds, Play, REQUESTS, Sizes, properties};
 use application::View;
 

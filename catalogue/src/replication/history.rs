@@ -18,7 +18,7 @@ use crate::register;
 /// The step limit for a consistency check. Histories in models are too short to reach it.
 const BUDGET: Budget = Budget { steps: 1 << 32 };
 
-pub(crate) type Operation = consistency::Operation<Action, Reply>;
+pub type Operation = consistency::Operation<Action, Reply>;
 
 /// Each operation that a client has invoked, its response, and which operations it overlaps.
 #[derive(Clone)]
@@ -42,7 +42,7 @@ impl History {
         }
     }
 
-    pub(crate) fn operations(&self) -> &[Operation] {
+    pub fn operations(&self) -> &[Operation] {
         self.operations.operations()
     }
 

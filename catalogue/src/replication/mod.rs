@@ -43,6 +43,13 @@ mod types;
 pub mod workload;
 pub mod write_once;
 
+// The comparison with TLC reads the model's states.
+#[doc(hidden)]
+pub use {
+    history::History,
+    site::{Invocation, Message, Request, State, Storage},
+};
+
 /// The name of an object.
 pub type Key = char;
 /// A written value. Each write has a distinct value.

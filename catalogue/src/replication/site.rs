@@ -29,7 +29,7 @@ pub type Client = u16;
 pub struct Invocation {
     pub client: Client,
     /// How many operations of this client precede it.
-    index: usize,
+    pub index: usize,
     pub key: Key,
     pub action: Action,
 }
@@ -101,10 +101,10 @@ struct Session {
     returned: usize,
 }
 
-#[derive_where(Clone, Hash, PartialEq)]
+#[derive_where(Clone, Debug, Hash, PartialEq)]
 pub struct SiteState<P: Replicated> {
     pub process: P::State,
-    disk: Disk<Mutated<P>>,
+    pub disk: Disk<Mutated<P>>,
     sessions: BTreeMap<Client, Session>,
     /// The operations that the process has to answer. A crash erases them, and their clients then
     /// wait forever.
@@ -126,7 +126,7 @@ pub enum Storage<P: Replicated> {
     HasChosen,
 }
 
-#[derive(Clone, Hash, PartialEq)]
+#[derive(Clone, Debug, Hash, PartialEq)]
 pub struct Sessions(BTreeMap<Client, Session>);
 
 impl<P: Replicated> State<P> {

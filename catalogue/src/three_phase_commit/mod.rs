@@ -52,6 +52,8 @@ pub mod names;
 pub mod parameters;
 mod shown;
 
+#[doc(hidden)]
+pub use entry::ThreePhaseCommitEntry;
 use explanations::with_explanations;
 use names::{NON_BLOCKING, NONE_UNCERTAIN, RECOVERED_LEARN, TAKES_OVER};
 use parameters::{OnFailure, Parameters, Timers};

@@ -145,7 +145,7 @@ impl Parameters {
     }
 
     /// The name of the agreement property. If a violation is expected, the name states its cause.
-    pub(super) fn agreement(&self) -> &'static str {
+    pub fn agreement(&self) -> &'static str {
         // Deciding alone is wrong once only some participants have received `PreCommit`.
         let splits = self.crashes > 0 && self.participants > 1 || self.suspects_wrongly();
         match (self.on_failure, self.timers) {

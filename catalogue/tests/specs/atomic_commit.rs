@@ -1,43 +1,14 @@
-//! What the specs of atomic commit have in common: how transactions, and what the application was told, are
-//! written.
+//! What the specs of atomic commit have in common: transactions, requests and outputs.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::atomic_commit::{COORDINATOR, Decision, Output, Refusal, TransactionId};
-use quorate::protocol::{ProcessId, ProcessSet};
-use quorate_checker::{Condition, Property};
-use quorate_models::atomic_commit::application::{Clients, Told};
-use quorate_models::atomic_commit::{
-    AGREEMENT, AnyAtomicCommit, RECOVERY_READS_BACK, STABILITY, VALIDITY, agreement, stability,
-    validity,
-};
-use quorate_system::{System, SystemState};
+use quorate::atomic_commit::{Decision, Output, Refusal, Request, TransactionId};
+use quorate::protocol::ProcessId;
+use stateright::actor::Id;
 
 use super::instance::Instance;
-use super::spec::Named;
-use super::value::{Value, process_id};
-
-/// What both specs claim of every state.
-pub fn invariants<P>() -> Vec<Named<Property<System<P, Clients>>>>
-where
-    P: AnyAtomicCommit + 'static,
-{
-    type Holds<P> = fn(&System<P, Clients>, &SystemState<P, Clients>) -> bool;
-    let always = |name, of, condition: Holds<P>| Named {
-        name,
-        of_model: Property::holds(of, Condition::always(condition)),
-    };
-    vec![
-        always("Agreement", AGREEMENT, |_, state| agreement(&state.view)),
-        always("Stability", STABILITY, |_, state| stability(&state.view)),
-        always("Validity", VALIDITY, |model, state| {
-            validity(&state.view, model.application().participants)
-        }),
-        always("RecoveryReadsBack", RECOVERY_READS_BACK, |model, state| {
-            model.recovery_reads_back(state)
-        }),
-    ]
-}
+use super::translator::process;
+use super::value::{Fields, Value, process_id};
 
 /// All participants of an instance.
 pub fn participants(instance: &Instance) -> BTreeSet<ProcessId> {
@@ -45,25 +16,15 @@ pub fn participants(instance: &Instance) -> BTreeSet<ProcessId> {
     participants.map(ProcessId).collect()
 }
 
-/// A function of all transactions. One of a transaction that the spec does not have is a function
-/// that the spec does not have.
+/// A function of `transactions`, and of any other that is known. The spec has no such other one.
 pub fn each<T>(
-    instance: &Instance,
+    transactions: &[TransactionId],
     known: &BTreeMap<TransactionId, T>,
     unknown: Value,
     value: impl Fn(&T) -> Value,
 ) -> Value {
-    let restarts = match instance.flag("Recovery") {
-        true => u64::from(instance.number("CrashesMax")),
-        false => 0,
-    };
-    let epochs = 1..=restarts + 1;
     let mut values = BTreeMap::new();
-    for epoch in epochs {
-        for number in 1..=u64::from(instance.number("TransactionsMax")) {
-            values.insert(name(TransactionId { epoch, number }), unknown.clone());
-        }
-    }
+    values.extend(transactions.iter().map(|&t| (name(t), unknown.clone())));
     values.extend(known.iter().map(|(&t, known)| (name(t), value(known))));
     Value::Function(values)
 }
@@ -78,7 +39,25 @@ pub fn name(transaction: TransactionId) -> Value {
     Value::sequence([transaction.epoch.into(), transaction.number.into()])
 }
 
-/// What a process tells the application.
+/// The type and the fields of a request.
+pub fn request(instance: &Instance, request: &Request) -> (&'static str, Fields) {
+    let (kind, transaction) = match request {
+        Request::Begin => return ("Begin", Fields::new()),
+        Request::Work(transaction) => ("Work", transaction),
+        Request::Abort(transaction) => ("Abort", transaction),
+        Request::Commit {
+            transaction,
+            participants: named,
+        } => {
+            assert_eq!(*named, participants(instance), "all take part");
+            ("Commit", transaction)
+        }
+        Request::Abandon(_) => panic!("the spec has no request {request:?}"),
+    };
+    (kind, vec![("transaction", name(*transaction))])
+}
+
+/// What a process tells the client.
 pub fn output(of: ProcessId, output: &Output) -> Value {
     let (transaction, fact) = match *output {
         Output::Begun(transaction) => (transaction, "begun"),
@@ -90,7 +69,7 @@ pub fn output(of: ProcessId, output: &Output) -> Value {
         Output::Refused(transaction, Refusal::Prepared) => (transaction, "refused as prepared"),
         Output::Refused(transaction, Refusal::Finished) => (transaction, "refused as finished"),
         Output::Refused(_, Refusal::Participants | Refusal::Role) => {
-            panic!("an orderly application is never told {output:?}")
+            panic!("the spec has no output {output:?}")
         }
     };
     Value::record([
@@ -101,15 +80,25 @@ pub fn output(of: ProcessId, output: &Output) -> Value {
     ])
 }
 
-/// Who has told which fact of a transaction.
-pub fn facts(told: &Told) -> Value {
-    let by = |processes: ProcessSet| Value::set(processes.iter().map(process_id));
-    let begun = told.begun.then(|| process_id(COORDINATOR));
-    Value::record([
-        ("begun", Value::set(begun)),
-        ("working", by(told.working)),
-        ("prepared", by(told.prepared)),
-        ("committed", by(told.committed)),
-        ("aborted", by(told.aborted)),
-    ])
+/// Who has told the client which fact of each transaction.
+pub fn told(
+    transactions: &[TransactionId],
+    voted_yes: &BTreeSet<(TransactionId, Id)>,
+    decided: &BTreeSet<(TransactionId, Id, Decision)>,
+) -> Value {
+    Value::function(transactions.iter().map(|&transaction| {
+        let prepared = voted_yes.iter().filter(|(of, _)| *of == transaction);
+        let prepared = prepared.map(|(_, id)| process_id(process(*id)));
+        let deciders = |wanted| {
+            let decided = decided.iter();
+            let own = decided.filter(|(of, _, decision)| (*of, *decision) == (transaction, wanted));
+            Value::set(own.map(|(_, id, _)| process_id(process(*id))))
+        };
+        let facts = Value::record([
+            ("prepared", Value::set(prepared)),
+            ("committed", deciders(Decision::Commit)),
+            ("aborted", deciders(Decision::Abort)),
+        ]);
+        (name(transaction), facts)
+    }))
 }

@@ -3,10 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt::Write;
 
-use stateright::Model;
-
-use super::instance::Instance;
-use super::spec::Spec;
+use super::state::Variables;
 use super::value::Value;
 
 /// How many differences are shown.
@@ -22,15 +19,18 @@ pub struct States {
     indices: HashMap<State, usize>,
 }
 
-/// States, as indices, and what leads from one to another. Steps that change nothing are left out.
+/// The steps from one state: the index of each other state that they reach, with an action's name.
+pub type Steps = BTreeMap<usize, String>;
+
+/// States, as indices into [`States`], with their steps. Steps that change nothing are left out.
 #[derive(Debug, Default)]
 pub struct Graph {
-    states: BTreeSet<usize>,
-    steps: BTreeMap<(usize, usize), String>,
+    pub initial: BTreeSet<usize>,
+    steps: BTreeMap<usize, Steps>,
 }
 
 impl States {
-    fn index(&mut self, variables: &BTreeMap<String, Value>) -> usize {
+    pub fn index(&mut self, variables: &Variables) -> usize {
         let lines = variables.iter();
         let state: State = lines
             .map(|(name, value)| format!("{name} = {value}"))
@@ -46,47 +46,32 @@ impl States {
 impl Graph {
     /// How many states it has.
     pub fn states(&self) -> usize {
-        self.states.len()
+        self.steps.len()
     }
 
     /// How many pairs of states it has of which a step leads from one to the other.
     pub fn steps(&self) -> usize {
-        self.steps.len()
+        self.steps.values().map(Steps::len).sum()
     }
 
-    /// The model's graph, breadth first.
+    /// Adds a state with all its steps.
     ///
-    /// # Panics
+    /// # Errors
     ///
-    /// If two states of the model are one in the spec.
-    pub fn of_model<S: Spec>(instance: &Instance, states: &mut States) -> Self {
-        let model = S::model(instance);
-        let mut graph = Self::default();
-        let mut indices = HashMap::new();
-        let mut frontier = model.init_states();
-        for state in &frontier {
-            indices.insert(state.clone(), states.index(&S::render(instance, state)));
+    /// If the state has been added with other steps.
+    pub fn add(&mut self, from: usize, steps: Steps, states: &States) -> Result<(), String> {
+        let Some(known) = self.steps.get(&from) else {
+            self.steps.insert(from, steps);
+            return Ok(());
+        };
+        let mut all = known.iter().chain(&steps);
+        match all.find(|(to, _)| !known.contains_key(to) || !steps.contains_key(to)) {
+            None => Ok(()),
+            Some((to, action)) => Err(format!(
+                "two states of the model are one in the spec, but only one has this step: {action}\n{}",
+                states.step(from, *to)
+            )),
         }
-        while !frontier.is_empty() {
-            for state in std::mem::take(&mut frontier) {
-                let from = indices[&state];
-                graph.states.insert(from);
-                for (action, next) in model.next_steps(&state) {
-                    let to = *indices.entry(next).or_insert_with_key(|next| {
-                        frontier.push(next.clone());
-                        states.index(&S::render(instance, next))
-                    });
-                    let label = || model.format_action(&action);
-                    graph.steps.entry((from, to)).or_insert_with(label);
-                }
-            }
-        }
-        assert_eq!(
-            graph.states.len(),
-            indices.len(),
-            "states of the spec, and of the model: two of the model's are one in the spec"
-        );
-        graph
     }
 
     /// TLC's graph, from what `-dump dot,actionlabels` writes.
@@ -108,11 +93,15 @@ impl Graph {
             } else {
                 let (state, _) = attributes.rsplit_once('"').ok_or(line)?;
                 // The initial states have a `style` after their label.
+                let is_initial = attributes.contains("\",style");
                 let state = state.split("\",style").next().unwrap_or(state);
                 let variables = Value::parse_state(&unescape(state))?;
                 let index = states.index(&variables);
                 indices.insert(left, index);
-                graph.states.insert(index);
+                graph.steps.entry(index).or_default();
+                if is_initial {
+                    graph.initial.insert(index);
+                }
             }
         }
         let index = |state: &str| match indices.get(state) {
@@ -120,9 +109,10 @@ impl Graph {
             None => Err(format!("TLC dumped a step, and not its state {state}")),
         };
         for (from, to, action) in steps {
-            let step = (index(from)?, index(to)?);
-            if step.0 != step.1 {
-                graph.steps.entry(step).or_insert_with(|| action.to_owned());
+            let (from, to) = (index(from)?, index(to)?);
+            if from != to {
+                let steps = graph.steps.entry(from).or_default();
+                steps.entry(to).or_insert_with(|| action.to_owned());
             }
         }
         Ok(graph)
@@ -153,15 +143,25 @@ pub fn difference(states: &States, model: &Graph, spec: &Graph) -> Option<String
         ("the model", model, "the spec", spec),
         ("the spec", spec, "the model", model),
     ] {
-        let steps = graph.steps.iter();
-        // Where both have the state from which the step leads: there they part.
-        let parting = steps
-            .filter(|(step, _)| !other.steps.contains_key(step) && other.states.contains(&step.0));
-        for ((from, to), action) in parting.take(SHOWN_MAX) {
-            writeln!(text, "{has} has a step that {lacks} has not: {action}").expect("text");
-            text += &states.step(*from, *to);
+        for initial in graph.initial.difference(&other.initial) {
+            writeln!(text, "{has} has an initial state that {lacks} has not:").expect("text");
+            text += &states.step(*initial, *initial);
         }
-        let lacking = graph.states.difference(&other.states).count();
+        let (mut shown, mut lacking) = (0, 0);
+        for (from, steps) in &graph.steps {
+            let Some(others) = other.steps.get(from) else {
+                lacking += 1;
+                continue;
+            };
+            for (to, action) in steps {
+                if !others.contains_key(to) && shown < SHOWN_MAX {
+                    writeln!(text, "{has} has a step that {lacks} has not: {action}")
+                        .expect("text");
+                    text += &states.step(*from, *to);
+                    shown += 1;
+                }
+            }
+        }
         if lacking > 0 {
             writeln!(text, "{has} has {lacking} states that {lacks} has not").expect("text");
         }

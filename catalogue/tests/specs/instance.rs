@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use quorate_actors::faults::{Disks, LostWrites};
+
 use super::spec::Spec;
 use super::value::Value;
 
@@ -27,9 +29,6 @@ pub struct Instance {
 
 /// Before the name of a specification.
 const SPECIFICATION: &str = "SPECIFICATION ";
-
-/// Before the name of what TLC compares instead of states.
-const VIEW: &str = "VIEW ";
 
 /// Before the invariants.
 const INVARIANTS: &str = "INVARIANTS";
@@ -56,7 +55,6 @@ pub fn folder(module: &str) -> PathBuf {
 ///
 /// If a `.cfg` cannot be read.
 pub fn instances<S: Spec>() -> Result<Vec<Instance>, String> {
-    let of_steps: Vec<&str> = S::steps().into_iter().map(|claim| claim.name).collect();
     let directory = fs::read_dir(folder(S::NAME)).map_err(|error| format!("specs/: {error}"))?;
     let mut instances = Vec::new();
     for entry in directory {
@@ -64,7 +62,7 @@ pub fn instances<S: Spec>() -> Result<Vec<Instance>, String> {
         let file = path.file_name().unwrap_or_default().to_string_lossy();
         let name = file.strip_prefix(S::NAME).and_then(|n| n.strip_prefix('.'));
         if let Some(name) = name.and_then(|name| name.strip_suffix(".cfg")) {
-            instances.push(Instance::read(name, &path, &of_steps)?);
+            instances.push(Instance::read(name, &path, S::STEPS)?);
         }
     }
     instances.sort_by(|a, b| a.name.cmp(&b.name));
@@ -123,9 +121,25 @@ impl Instance {
         lines.join("\n") + "\n"
     }
 
-    /// Whether TLC takes states for one that differ.
-    pub fn has_view(&self) -> bool {
-        self.text.lines().any(|line| line.starts_with(VIEW))
+    /// Whether it asks TLC to check this property of states or of steps.
+    pub fn lists(&self, name: &str) -> bool {
+        let mut listed = self.invariants.iter().chain(&self.steps);
+        listed.any(|it| it == name)
+    }
+
+    /// Whether the loss of a message is a step.
+    pub fn has_losses(&self) -> bool {
+        self.sets("Losses") && self.flag("Losses")
+    }
+
+    /// The disks, which `LostWrites` names as `--lost-writes` does.
+    pub fn lost_writes(&self) -> Disks {
+        match self.text("LostWrites") {
+            "none" => None,
+            "lazy" => Some(LostWrites::Lazy),
+            "all" => Some(LostWrites::All),
+            other => panic!("{}: no LostWrites {other}", self.path.display()),
+        }
     }
 
     /// Whether the spec has this constant. TLC rejects a `.cfg` that omits one.

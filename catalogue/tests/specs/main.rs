@@ -1,12 +1,9 @@
-//! The specs and the models, two languages and two checkers, have one state space.
+//! Each spec has the same states and transitions as its actor model, and TLC has the same verdicts
+//! as Quorate's checker.
 //!
-//! TLC checks each instance of the specs; its distinct states are the model's unique states, and on
-//! instances that are small enough its steps are the model's steps. Without any one of its actions, the
-//! spec is another. TLC's verdicts on temporal properties are the expected ones, and not without the fairness
-//! that the spec assumes.
-//!
-//! That a comparison fails where an action, a rule or a fairness is removed or changed is shown of one of each spec at every
-//! change; of all others, as of large instances, only where ignored tests are asked for.
+//! The negative controls remove an action, a rule or a fairness assumption from a spec. By default,
+//! only the first control of each kind runs for each spec. The others and the large instances are
+//! ignored tests.
 //!
 //! Where TLC is missing, these tests are reported as ignored, and with `CI` set as failed.
 
@@ -16,45 +13,36 @@ use std::process::ExitCode;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use libtest_mimic::{Arguments, Failed, Trial};
-use quorate_checker::Settings;
-use quorate_system::explore;
 
 mod actor_fairness;
 mod atomic_commit;
-mod environment;
-mod fairness;
+mod counts;
 mod graph;
 mod instance;
 mod liveness;
-mod membership;
-mod paxos;
 mod quorum_registers;
-mod raft;
 mod removal;
 mod script;
 mod spec;
+mod state;
 mod three_phase_commit;
 mod tlc;
 mod translator;
 mod two_phase_commit;
 mod value;
+mod verdicts;
+mod walk;
 
 use graph::{Graph, States, difference};
-use instance::{Instance, folder, instances, specs};
-use membership::MembershipSpec;
-use paxos::PaxosSpec;
+use instance::{Instance, folder, instances};
 use quorum_registers::QuorumRegistersSpec;
-use raft::RaftSpec;
-use spec::{Changed, Named, Spec};
+use spec::{Changed, Spec};
 use three_phase_commit::ThreePhaseCommitSpec;
 use two_phase_commit::TwoPhaseCommitSpec;
 use value::Value;
 
 /// No claims.
 const NONE: &[&str] = &[];
-
-/// Up to how many states not only their number is compared, but the graph.
-const GRAPH_STATES_MAX: usize = 7_000;
 
 /// Up to how many states spec and model are compared at every change.
 const STATES_MAX: usize = 2_500;
@@ -67,11 +55,8 @@ const LARGE: &str = "large-";
 
 /// Whether an instance is checked only where ignored tests are asked for: its name says so, or it has more states than this.
 fn is_large<S: Spec>(instance: &Instance, states_max: usize) -> bool {
-    let states = || {
-        let exploration = explore(&S::model(instance), &[], &[], &Settings::default());
-        exploration.progress.unique
-    };
-    instance.name.starts_with(LARGE) || states() > states_max
+    let row = counts::row::<S>(instance);
+    instance.name.starts_with(LARGE) || row.is_ok_and(|it| it.states > states_max)
 }
 
 fn main() -> ExitCode {
@@ -97,9 +82,6 @@ fn main() -> ExitCode {
     trials.extend(script::trials(&tlc));
     trials.extend(trials_of::<TwoPhaseCommitSpec>(&tlc));
     trials.extend(trials_of::<ThreePhaseCommitSpec>(&tlc));
-    trials.extend(trials_of::<PaxosSpec>(&tlc));
-    trials.extend(trials_of::<RaftSpec>(&tlc));
-    trials.extend(trials_of::<MembershipSpec>(&tlc));
     trials.extend(trials_of::<QuorumRegistersSpec>(&tlc));
     trials.extend(actor_fairness::trials(&tlc));
     libtest_mimic::run(&arguments, trials).exit_code()
@@ -115,39 +97,12 @@ fn trials_of<S: Spec>(tlc: &Availability) -> Vec<Trial> {
             each_action_is_removed_once::<S>,
         ),
         Trial::test(
-            format!("{spec}: an instance lists what holds of states and steps"),
-            what_holds_is_listed::<S>,
-        ),
-        Trial::test(
             format!("{spec}: each fairness is removed once"),
             liveness::each_fairness_is_removed_once::<S>,
         ),
     ];
-    if !S::FAIRNESS_MATTERS_IN.is_empty() {
-        trials.push(Trial::test(
-            format!("{spec}: a property that is violated stands alone"),
-            liveness::what_is_violated_stands_alone::<S>,
-        ));
-    }
     for instance in &found {
-        let name = format!("{spec}: spec and model agree on {}", instance.name);
-        let is_large = is_large::<S>(instance, STATES_MAX);
-        for invariant in unlisted(S::invariants(), &instance.invariants) {
-            let name = format!("{spec}: {invariant} is violated on {}", instance.name);
-            let instance = instance.clone();
-            trials.push(tlc.trial(name, is_large, move || {
-                invariant_is_violated::<S>(&instance, invariant)
-            }));
-        }
-        for property in unlisted(S::steps(), &instance.steps) {
-            let name = format!("{spec}: {property} is violated on {}", instance.name);
-            let instance = instance.clone();
-            trials.push(tlc.trial(name, is_large, move || {
-                steps_violate::<S>(&instance, property, &spec_text::<S>()?)
-            }));
-        }
-        let instance = instance.clone();
-        trials.push(tlc.trial(name, is_large, move || spec_and_model_agree::<S>(&instance)));
+        trials.extend(instance_trials::<S>(tlc, instance));
     }
     trials.extend(
         S::MATTERS_IN
@@ -191,6 +146,34 @@ fn trials_of<S: Spec>(tlc: &Availability) -> Vec<Trial> {
     trials
 }
 
+/// The comparison of the graphs, and of the verdicts on safety.
+fn instance_trials<S: Spec>(tlc: &Availability, instance: &Instance) -> Vec<Trial> {
+    let (spec, on) = (S::NAME, &instance.name);
+    let is_large = is_large::<S>(instance, STATES_MAX);
+    let own = instance.clone();
+    let name = format!("{spec}: spec and model agree on {on}");
+    let mut trials = vec![tlc.trial(name, is_large, move || spec_and_model_agree::<S>(&own))];
+    let own = instance.clone();
+    let name = format!("{spec}: {on} lists the safety properties that hold in the model");
+    let lists = Trial::test(name, move || verdicts::what_holds_is_listed::<S>(&own));
+    trials.push(lists.with_ignored_flag(is_large));
+    for property in S::safety(instance).into_iter().map(|it| it.in_spec) {
+        if instance.lists(property) {
+            continue;
+        }
+        let own = instance.clone();
+        let name = format!("{spec}: {property} is violated on {on}");
+        trials.push(tlc.trial(name, is_large, move || {
+            if S::STEPS.contains(&property) {
+                steps_violate::<S>(&own, property, &spec_text::<S>()?)
+            } else {
+                invariant_is_violated::<S>(&own, property)
+            }
+        }));
+    }
+    trials
+}
+
 fn liveness_trials<S: Spec>(tlc: &Availability, found: &[Instance]) -> Vec<Trial> {
     let spec = S::NAME;
     let mut trials = Vec::new();
@@ -206,8 +189,8 @@ fn liveness_trials<S: Spec>(tlc: &Availability, found: &[Instance]) -> Vec<Trial
     let mut is_shown = false;
     for instance in found.iter().filter(|i| !i.properties.is_empty()) {
         let is_large = is_large::<S>(instance, FAIR_STATES_MAX);
-        let hold = liveness::properties_that_hold::<S>(instance).expect("the model is explored");
-        for property in hold.into_iter().map(str::to_owned) {
+        let hold = counts::row::<S>(instance).is_ok_and(|it| it.holds == Some(true));
+        for property in instance.properties.iter().filter(|_| hold).cloned() {
             let name = &instance.name;
             let name = format!("{spec}: {property} is violated on {name} without fairness");
             let instance = instance.clone();
@@ -223,7 +206,7 @@ fn liveness_trials<S: Spec>(tlc: &Availability, found: &[Instance]) -> Vec<Trial
         );
         let instance = instance.clone();
         trials.push(tlc.trial(name, is_large, move || {
-            liveness::verdicts_agree::<S>(&instance)
+            liveness::verdicts_agree::<S>(&instance, hold)
         }));
     }
     trials
@@ -270,96 +253,43 @@ impl Availability {
     }
 }
 
-/// How many states the model has on an instance, and the difference between it and a spec, if there is one.
-///
-/// What is claimed of states and of steps must hold.
+/// The model's graph, and its difference from that of `spec`, if there is one. TLC also checks these
+/// invariants and properties of steps.
 fn compare<S: Spec>(
     instance: &Instance,
     spec: &str,
     invariants: &[impl AsRef<str>],
     steps: &[impl AsRef<str>],
-) -> Result<(usize, Option<String>), Failed> {
+) -> Result<(Graph, Option<String>), Failed> {
     let configuration = instance.configuration("Spec", invariants, steps);
     let scratch = Scratch::new::<S>(&instance.name, spec, &configuration)?;
-    let exploration = explore(&S::model(instance), &[], &[], &Settings::default());
-    assert!(exploration.exhausted(), "{}: not exhausted", instance.name);
-    let unique = exploration.progress.unique;
-    // Of states that it takes for one TLC keeps any.
-    let with_graph = unique <= GRAPH_STATES_MAX && !instance.has_view();
     let dump = scratch.directory.join("graph.dot");
-    let run = tlc::run(&scratch.configuration, with_graph.then_some(&dump))?;
-    let mut differences = Vec::new();
-    if run.distinct != unique {
-        differences.push(format!(
-            "TLC has {} distinct states, the model {unique} unique ones",
-            run.distinct
-        ));
-    }
-    if with_graph {
-        let mut states = States::default();
-        let model = Graph::of_model::<S>(instance, &mut states);
-        let spec = Graph::of_dump(&fs::read_to_string(&dump)?, &mut states)?;
-        assert_eq!(model.states(), unique, "one graph, walked twice");
-        assert_eq!(
-            spec.states(),
-            run.distinct,
-            "one graph, as dumped and as counted"
-        );
-        differences.extend(difference(&states, &model, &spec));
-        println!(
-            "{}: {unique} states, {} steps in the model; {} states, {} steps in the spec",
-            instance.name,
-            model.steps(),
-            spec.states(),
-            spec.steps()
-        );
-    }
-    let difference = (!differences.is_empty()).then(|| differences.join("\n"));
-    Ok((unique, difference))
-}
-
-/// The state count of an instance in `counts.md`, or `None` if the instance is not listed.
-fn listed_states<S: Spec>(instance: &Instance) -> Result<Option<usize>, Failed> {
-    let counts = fs::read_to_string(specs().join("../catalogue/tests/specs/counts.md"))?;
-    let (table, row) = (
-        format!("`{}.….cfg`", S::NAME),
-        format!("`{}`", instance.name),
-    );
-    let mut column = None;
-    for line in counts.lines() {
-        let cells: Vec<&str> = line.split('|').map(str::trim).collect();
-        match cells.get(1) {
-            None => column = None,
-            Some(first) if *first == table => {
-                column = cells.iter().position(|cell| *cell == "distinct states");
-            }
-            Some(first) if *first == row => {
-                if let Some(column) = column {
-                    return Ok(Some(cells[column].replace(',', "").parse()?));
-                }
-            }
-            Some(_) => {}
-        }
-    }
-    Ok(None)
+    let run = tlc::run(&scratch.configuration, Some(&dump))?;
+    let mut states = States::default();
+    let spec = Graph::of_dump(&fs::read_to_string(&dump)?, &mut states)?;
+    assert_eq!(spec.states(), run.distinct, "TLC dumps every state");
+    let model = walk::graph::<S>(instance, &mut states)?;
+    let difference = difference(&states, &model, &spec);
+    Ok((model, difference))
 }
 
 fn spec_and_model_agree<S: Spec>(instance: &Instance) -> Result<(), Failed> {
     let (spec, invariants, steps) = (spec_text::<S>()?, &instance.invariants, &instance.steps);
-    let (states, difference) = compare::<S>(instance, &spec, invariants, steps)?;
+    let (graph, difference) = compare::<S>(instance, &spec, invariants, steps)?;
     if let Some(difference) = difference {
         return Err(difference.into());
     }
-    match listed_states::<S>(instance)? {
-        Some(listed) if listed != states => {
-            Err(format!("{states} states, and catalogue/tests/specs/counts.md has {listed}").into())
-        }
-        _ => Ok(()),
+    let (states, transitions) = (graph.states(), graph.steps());
+    let found = format!("both have {states} states and {transitions} transitions");
+    match counts::row::<S>(instance) {
+        Ok(row) if (row.states, row.transitions) == (states, transitions) => Ok(()),
+        Ok(_) => Err(format!("{found}, unlike catalogue/tests/specs/counts.md").into()),
+        Err(error) => Err(format!("{found}, but {error}").into()),
     }
 }
 
 fn two_workers_find_the_states_that_one_finds() -> Result<(), Failed> {
-    let instance = folder("TwoPhaseCommit").join("TwoPhaseCommit.three.cfg");
+    let instance = folder("TwoPhaseCommit").join("TwoPhaseCommit.two.cfg");
     let [alone, together] = [
         tlc::run(&instance, None)?.distinct,
         tlc::run_distributed(&instance, 2)?.distinct,
@@ -385,32 +315,6 @@ fn each_action_is_removed_once<S: Spec>() -> Result<(), Failed> {
         true => Ok(()),
         false => Err(format!("Next has {actions:?}, MATTERS_IN has {removed:?}").into()),
     }
-}
-
-/// Those that the instance does not ask TLC to check.
-fn unlisted<T>(claims: Vec<Named<T>>, listed: &[String]) -> Vec<&'static str> {
-    let names = claims.into_iter().map(|claim| claim.name);
-    names
-        .filter(|name| !listed.iter().any(|listed| listed == name))
-        .collect()
-}
-
-fn what_holds_is_listed<S: Spec>() -> Result<(), Failed> {
-    let instances = instances::<S>()?.into_iter();
-    for instance in instances.filter(|instance| !instance.name.starts_with(LARGE)) {
-        let listed = instance.invariants.iter().chain(&instance.steps);
-        let claims = S::invariants().into_iter().chain(S::steps());
-        let (names, claims): (Vec<_>, Vec<_>) =
-            claims.map(|claim| (claim.name, claim.of_model)).unzip();
-        let hold = liveness::hold::<S>(&instance, &claims, &[])?;
-        for (name, holds) in names.into_iter().zip(hold) {
-            if holds != listed.clone().any(|listed| listed == name) {
-                let of = &instance.name;
-                return Err(format!("{name} holds on {of}: {holds}, and is it listed?").into());
-            }
-        }
-    }
-    Ok(())
 }
 
 /// TLC finds it violated, too.

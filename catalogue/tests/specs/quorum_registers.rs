@@ -1,31 +1,27 @@
-//! A state of the model as the spec has it: a value for each variable of `QuorumRegisters.tla`. Nothing is left out.
+//! A state of the model as the spec has it: a value for each variable of `QuorumRegisters.tla`.
+//!
+//! The model's actors are *sites*, each a process with its client. They hold their own disks.
 
-use std::collections::BTreeMap;
-
-use quorate::consistency::{RegisterRequest, RegisterResponse};
-use quorate::protocol::{ProcessId, ProcessSet, Protocol, RecordOf};
+use quorate::mutant::Mutated;
+use quorate::protocol::{Pending, ProcessId, ProcessSet, Release};
 use quorate::replication::Response;
-use quorate::replication::quorum::{Message, Phase, Published, State, Version};
-use quorate_checker::{Fairness, Property};
-use quorate_models::for_tlc::quorum_registers::{
-    Clients, Model, Registers, View, available, linearizable,
-};
-use quorate_models::replication::entry::ModelParameters;
+use quorate::replication::quorum::{Message, Phase, Published, State as Memory, Version};
+use quorate_actors::adapter;
+use quorate_checker::check::AnyModel;
+use quorate_models::replication::entry::{ModelParameters, Object};
+use quorate_models::replication::objects::Reply;
+use quorate_models::replication::quorum::Registers;
 use quorate_models::replication::quorum::parameters::{Parameters, ReadRepair, TagsFrom};
 use quorate_models::replication::scenario::Scenario;
-use quorate_models::replication::{self, Key};
-use quorate_system::mutant::Mutated;
-use quorate_system::scoped::recovery_reads_back;
-use quorate_system::{Envelope, Process, System, SystemState};
+use quorate_models::replication::workload::Action;
+use quorate_models::replication::{self, History, Key, Request, Storage};
+use stateright::actor::{Envelope, Id};
 
-use super::environment::environment;
-use super::fairness::fair;
 use super::instance::Instance;
-use super::spec::{self, Changed, Named, Spec};
-use super::translator::Translator;
+use super::spec::{Changed, Named, Spec, named};
+use super::state::{State, Variables};
+use super::translator::process;
 use super::value::{Fields, Value, process_id};
-
-type ModelState = SystemState<Registers, Clients>;
 
 /// The register's name.
 const KEY: Key = 'x';
@@ -51,10 +47,9 @@ impl Spec for QuorumRegistersSpec {
     ];
 
     const FAIRNESS_MATTERS_IN: &'static [(&'static str, &'static str, &'static str)] = &[
-        ("Receive", "live-one", "Available"),
-        ("Resend", "live-lossy", "Available"),
-        ("Flush", "live-buffered", "Available"),
-        ("Recover", "live-crash", "Available"),
+        ("Receive", "live-crash", "Available"),
+        ("Resend", "live-crash", "Available"),
+        ("Flush", "live-crash", "Available"),
     ];
 
     const CHANGED: &'static [Changed] = &[
@@ -76,44 +71,23 @@ impl Spec for QuorumRegistersSpec {
             .differs_in("crash"),
     ];
 
-    type Model = Model;
-
-    fn model(instance: &Instance) -> Model {
+    fn check(instance: &Instance) -> Box<dyn AnyModel> {
         let parameters = parameters(instance);
-        let protocol = Mutated::of(parameters.protocol(&Published));
-        let clients = Clients(parameters.scenario.clients[0].clone());
-        System::new(protocol, clients, environment(instance))
+        Mutated::of(parameters.protocol(&Published)).check(&parameters.scenario)
     }
 
-    fn render(instance: &Instance, state: &spec::State<Self>) -> BTreeMap<String, Value> {
+    fn render(instance: &Instance, state: &State<'_>) -> Variables {
         let writers = members(instance, "Writers");
         let clients = clients(instance);
-        Rendering { writers, clients }.state(instance, state)
+        Rendering { writers, clients }.state(state)
     }
 
-    fn invariants() -> Vec<Named<Property<Model>>> {
-        let reads_back = Property::holds("reads back", recovery_reads_back());
-        let names = [
-            ("Linearizable", "linearizable"),
-            ("RecoveryReadsBack", "reads back"),
-        ];
-        spec::named(names, vec![linearizable(), reads_back])
+    fn safety(_: &Instance) -> Vec<Named> {
+        named(&[("Linearizable", "linearizable")])
     }
 
-    fn claims(instance: &Instance) -> Vec<Named<Property<Model>>> {
-        spec::named(
-            [("Available", "available")],
-            vec![available(clients(instance).len())],
-        )
-    }
-
-    fn fairness() -> Vec<Named<Fairness<Model>>> {
-        vec![
-            fair("Receive", System::deliveries()),
-            fair("Resend", System::timers()),
-            fair("Flush", System::flushes()),
-            fair("Recover", System::recoveries()),
-        ]
+    fn liveness(_: &Instance) -> Vec<Named> {
+        named(&[("Available", "available")])
     }
 }
 
@@ -162,6 +136,9 @@ fn parameters(instance: &Instance) -> Parameters {
         hinted_handoff: false,
         scenario: Scenario {
             clients: vec![workload.join("/").parse().expect("a workload")],
+            restarts: instance.count("MayCrash") > 0,
+            lost_writes: instance.lost_writes(),
+            gone_for_good: instance.flag("StaysDown"),
             ..Scenario::default()
         },
     };
@@ -176,23 +153,61 @@ struct Rendering {
 }
 
 impl Rendering {
-    fn state(&self, instance: &Instance, state: &ModelState) -> BTreeMap<String, Value> {
-        let each = |value: &dyn Fn(&Process<Registers>) -> Value| {
-            let processes = state.processes();
-            Value::function(processes.map(|(id, process)| (process_id(id), value(process))))
+    fn state(&self, state: &State<'_>) -> Variables {
+        let site = |id| state.memory::<replication::State<Registers>>(id)?.site();
+        let store = |id| version(site(id).and_then(|it| it.process.versions.get(&KEY)));
+        let disk = |id| match state.saved::<Storage<Registers>>(id) {
+            Some(Storage::Site { disk, .. }) => version(disk.0.get(&KEY)),
+            // A site that never restarts saves nothing.
+            _ => store(id),
         };
+        let pending = |id| {
+            let entries = site(id).into_iter().flat_map(|it| it.disk.pending());
+            Value::sequence(entries.map(|entry| self.pending(process(id), entry)))
+        };
+        let each = |value: &dyn Fn(Id) -> Value| {
+            Value::function(state.ids().map(|id| (process_id(process(id)), value(id))))
+        };
+        let up = state.ids().filter(|id| state.is_up(*id));
         let variables = [
+            ("up", Value::set(up.map(process).map(process_id))),
+            ("store", each(&store)),
+            ("op", each(&|id| operation(site(id).map(|it| &it.process)))),
+            ("disk", each(&disk)),
+            ("pending", each(&pending)),
             (
-                "store",
-                each(&|process| {
-                    let state = process.state();
-                    version(state.and_then(|state| state.versions.get(&KEY)))
-                }),
+                "messages",
+                Value::set(state.messages().into_iter().map(in_flight)),
             ),
-            ("op", each(&|process| operation(process.state()))),
-            ("history", self.history(&state.view)),
+            ("history", self.history(state.history())),
+            ("stable", false.into()),
         ];
-        self.variables(instance, state, variables)
+        variables
+            .map(|(name, value)| (name.to_owned(), value))
+            .into()
+    }
+
+    fn pending(&self, of: ProcessId, entry: &Pending<Mutated<Registers>>) -> Value {
+        assert!(entry.forced, "the spec has no lazy records");
+        let waiting = entry.releases.iter().map(|release| match release {
+            Release::Send { to, message } => envelope(of, *to, content(message)),
+            Release::Emit(output) => {
+                let val = match output.response {
+                    Response::Written => self.written(of),
+                    Response::Value(value) => value.map_or(NOTHING, value_of),
+                };
+                Value::record([
+                    ("type", "Respond".into()),
+                    ("from", process_id(of)),
+                    ("val", val),
+                ])
+            }
+            Release::Durable(_) => panic!("the spec has no report for {:?}", entry.record),
+        });
+        Value::record([
+            ("record", version(Some(&entry.record.version))),
+            ("waiting", Value::sequence(waiting)),
+        ])
     }
 
     /// The value that the client of a process writes.
@@ -201,16 +216,16 @@ impl Rendering {
         (before.count() as u64).into()
     }
 
-    fn history(&self, view: &View) -> Value {
-        let operations = view.operations();
+    fn history(&self, history: &History) -> Value {
+        let operations = history.operations();
         let moment = operations.iter().map(|operation| operation.invoked).max();
         let moment = moment.unwrap_or(0);
         let ops = self.clients.iter().zip(0_u32..).map(|(client, session)| {
             let its = operations.iter().filter(|op| op.session == session);
             let its = its.map(|operation| {
                 let (writes, val) = match (&operation.request, &operation.response) {
-                    (RegisterRequest::Write(value), _) => (true, value_of(*value)),
-                    (_, Some(RegisterResponse::Value(value))) => (false, value_of(*value)),
+                    (Action::Write(value), _) => (true, value_of(*value)),
+                    (_, Some(Reply::Number(value))) => (false, Value::Integer(*value)),
                     _ => (false, NOTHING),
                 };
                 let returned = operation.returned.map_or(Value::Integer(-1), Value::from);
@@ -232,50 +247,48 @@ impl Rendering {
     }
 }
 
-impl Translator<Registers> for Rendering {
-    const HAS_LAZY_RECORDS: bool = false;
+fn in_flight(sent: Envelope<&replication::Message<Registers>>) -> Value {
+    let content = match sent.msg {
+        adapter::Message::Peer(message) => content(message),
+        adapter::Message::Request(Request::Invoke(invocation)) => {
+            let kind = match invocation.action {
+                Action::Read => "Read",
+                _ => "Write",
+            };
+            (kind, vec![("ticket", (invocation.index as u64 + 1).into())])
+        }
+        other => panic!("a site receives {other:?}"),
+    };
+    envelope(process(sent.src), process(sent.dst), content)
+}
 
-    fn disk(&self, _: ProcessId, durable: &<Registers as Protocol>::Durable) -> Value {
-        version(durable.0.get(&KEY))
-    }
+fn envelope(from: ProcessId, to: ProcessId, content: (&'static str, Fields)) -> Value {
+    let (kind, fields) = content;
+    Value::record(fields.into_iter().chain([
+        ("type", kind.into()),
+        ("from", process_id(from)),
+        ("to", process_id(to)),
+    ]))
+}
 
-    fn record(&self, _: ProcessId, record: &RecordOf<Registers>) -> Value {
-        version(Some(&record.version))
-    }
-
-    fn output(&self, of: ProcessId, output: &<Registers as Protocol>::Output) -> Value {
-        let val = match output.response {
-            Response::Written => self.written(of),
-            Response::Value(value) => value.map_or(NOTHING, value_of),
-        };
-        Value::record([
-            ("type", "Respond".into()),
-            ("from", process_id(of)),
-            ("val", val),
-        ])
-    }
-
-    fn message(
-        &self,
-        envelope: &Envelope<Message<Key, replication::Value>>,
-    ) -> (&'static str, Fields) {
-        let (kind, ticket, carried) = match &envelope.message {
-            Message::Query { ticket, .. } => ("Query", ticket, None),
-            Message::Latest {
-                ticket,
-                version: held,
-            } => ("Latest", ticket, Some(version(held.as_ref()))),
-            Message::Store {
-                ticket,
-                version: sent,
-                ..
-            } => ("Store", ticket, Some(version(Some(sent)))),
-            Message::Stored { ticket } => ("Stored", ticket, None),
-        };
-        let carried = carried.map(|version| ("version", version));
-        let ticket = ("ticket", (*ticket).into());
-        (kind, carried.into_iter().chain([ticket]).collect())
-    }
+/// A message's `type`, and its other fields except `from` and `to`.
+fn content(message: &Message<Key, replication::Value>) -> (&'static str, Fields) {
+    let (kind, ticket, carried) = match message {
+        Message::Query { ticket, .. } => ("Query", ticket, None),
+        Message::Latest {
+            ticket,
+            version: held,
+        } => ("Latest", ticket, Some(version(held.as_ref()))),
+        Message::Store {
+            ticket,
+            version: sent,
+            ..
+        } => ("Store", ticket, Some(version(Some(sent)))),
+        Message::Stored { ticket } => ("Stored", ticket, None),
+    };
+    let carried = carried.map(|version| ("version", version));
+    let ticket = ("ticket", (*ticket).into());
+    (kind, carried.into_iter().chain([ticket]).collect())
 }
 
 /// No value, number, writer or ticket.
@@ -305,7 +318,7 @@ fn set(processes: ProcessSet) -> Value {
 }
 
 /// The operation that a process coordinates: there is one client at a process.
-fn operation(state: Option<&State<Key, replication::Value>>) -> Value {
+fn operation(state: Option<&Memory<Key, replication::Value>>) -> Value {
     let mut pending = state.into_iter().flat_map(|state| &state.pending);
     let only = pending.next();
     assert!(pending.next().is_none(), "one client at a process");

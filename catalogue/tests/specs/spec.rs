@@ -1,25 +1,23 @@
 //! A spec, and the model that it is compared with: what tests need to know of either.
 
-use std::collections::BTreeMap;
-use std::fmt::Debug;
-use std::hash::Hash;
-
-use quorate_checker::{Fairness, Property};
-use quorate_system::Searchable;
-use stateright::Model;
+use quorate_checker::check::AnyModel;
+use quorate_engine::search::actors::erased::Action;
 
 use super::instance::Instance;
-use super::value::Value;
+use super::state::{State, Variables};
 
-/// A state of the model of a spec.
-pub type State<S> = <<S as Spec>::Model as Model>::State;
+/// The names of a property.
+pub struct Named {
+    pub in_spec: &'static str,
+    pub in_model: &'static str,
+}
 
-/// What the spec and the model call one thing.
-pub struct Named<T> {
-    /// In the spec.
-    pub name: &'static str,
-    /// In the model.
-    pub of_model: T,
+/// Pairs each name in the spec with that in the model.
+pub fn named(names: &[(&'static str, &'static str)]) -> Vec<Named> {
+    let names = names.iter();
+    names
+        .map(|&(in_spec, in_model)| Named { in_spec, in_model })
+        .collect()
 }
 
 /// A spec that has another rule in the place of one of its own.
@@ -65,10 +63,13 @@ impl Changed {
     }
 }
 
-/// A spec beside a model.
+/// A spec and its actor model.
 pub trait Spec: 'static {
     /// The spec's name.
     const NAME: &'static str;
+
+    /// The spec's number for actor 0.
+    const FIRST_ID: u64 = 0;
 
     /// Each action of `Next`, in its order, with a small instance in which it makes a difference.
     const MATTERS_IN: &'static [(&'static str, &'static str)];
@@ -80,50 +81,28 @@ pub trait Spec: 'static {
     /// Rules that make a difference in few instances, or that a property of steps hangs on.
     const CHANGED: &'static [Changed] = &[];
 
-    /// The model.
-    type Model: Searchable<State: Clone + Eq + Hash + Send + Sync, Action: Clone + Debug + Send>
-        + Sync;
+    /// The `PROPERTIES` that speak of steps. All others speak of fair runs.
+    const STEPS: &'static [&'static str] = &[];
 
-    /// The model of an instance.
-    fn model(instance: &Instance) -> Self::Model;
+    /// The shipped check of an instance: its model, disks, bounds and properties.
+    fn check(instance: &Instance) -> Box<dyn AnyModel>;
+
+    /// Whether the spec has this action of the model. The constants `Losses` and `MayCrash` remove
+    /// actions in every spec.
+    fn allows(_instance: &Instance, _action: &Action) -> bool {
+        true
+    }
 
     /// The variables of the spec, in a state of the model.
     ///
     /// # Panics
     ///
-    /// If the state has something that the spec has not.
-    fn render(instance: &Instance, state: &State<Self>) -> BTreeMap<String, Value>;
+    /// If the state has a value that the spec cannot express.
+    fn render(instance: &Instance, state: &State<'_>) -> Variables;
 
-    /// What the spec claims of every state; but for what the model has no words for.
-    fn invariants() -> Vec<Named<Property<Self::Model>>>;
+    /// The properties of states and of steps that both the spec and this instance's model have.
+    fn safety(instance: &Instance) -> Vec<Named>;
 
-    /// What the spec claims of every step.
-    fn steps() -> Vec<Named<Property<Self::Model>>> {
-        Vec::new()
-    }
-
-    /// What the spec claims of fair runs.
-    fn claims(instance: &Instance) -> Vec<Named<Property<Self::Model>>>;
-
-    /// What `Fairness` of the spec assumes of its actions, in its order.
-    fn fairness() -> Vec<Named<Fairness<Self::Model>>>;
-}
-
-/// What the model claims, under the names of the spec, in the order of the names.
-///
-/// # Panics
-///
-/// If the model does not claim it.
-pub fn named<M: Model, const N: usize>(
-    names: [(&'static str, &'static str); N],
-    claims: Vec<Property<M>>,
-) -> Vec<Named<Property<M>>> {
-    let find = |(name, of_model): (&'static str, &'static str)| {
-        let claim = claims.iter().find(|claim| claim.name == of_model);
-        let of_model = claim
-            .unwrap_or_else(|| panic!("the model has no property {of_model}"))
-            .clone();
-        Named { name, of_model }
-    };
-    names.map(find).into()
+    /// The properties of fair runs that both have.
+    fn liveness(instance: &Instance) -> Vec<Named>;
 }

@@ -1,40 +1,29 @@
 //! A state of the model as the spec has it: a value for each variable of `ThreePhaseCommit.tla`.
 //!
-//! Nothing is left out. That all participants take part in each transaction, which is a constant of the spec, is
-//! checked.
+//! That all participants take part in each transaction, which is a constant of the spec, is checked.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use quorate::atomic_commit::Output;
 use quorate::protocol::ProcessId;
 use quorate::three_phase_commit::{
-    COORDINATOR, Durable, Message, Progress, Published, Record, Remembered, Round, Rules, Standing,
-    State, Timer, TransactionId, Undecided,
+    COORDINATOR, Durable, Message, Output, Progress, Record, Remembered, Request, Round, Standing,
+    State as Memory, TransactionId, Undecided,
 };
-use quorate_checker::{Condition, Fairness, Property, Strength};
-use quorate_models::atomic_commit::ALL_COMMIT;
-use quorate_models::atomic_commit::application::{Clients, Told};
-use quorate_models::for_tlc::three_phase_commit::{self, claims, none_uncertain};
-use quorate_models::three_phase_commit::ThreePhaseCommit;
-use quorate_models::three_phase_commit::mutants::TimeoutsAlone;
+use quorate_checker::check::AnyModel;
+use quorate_checker::entry::Family;
+use quorate_models::atomic_commit::{ALL_COMMIT, History, STABILITY, VALIDITY};
 use quorate_models::three_phase_commit::names::{NON_BLOCKING, NONE_UNCERTAIN, RECOVERED_LEARN};
-use quorate_system::framework::RequestOrder;
-use quorate_system::mutant::Mutated;
-use quorate_system::{Envelope, System, SystemState};
+use quorate_models::three_phase_commit::parameters::{OnFailure, Parameters, Timers};
+use quorate_models::three_phase_commit::{ThreePhaseCommit, ThreePhaseCommitEntry};
 
 use super::atomic_commit::{
-    each, facts, invariants, name, output, participants as participants_of, process_ids,
+    each, name, output, participants as participants_of, process_ids, request, told,
 };
-use super::environment::environment;
-use super::fairness::{Per, fair, timers};
 use super::instance::Instance;
-use super::spec::{self, Named, Spec};
-use super::translator::Translator;
+use super::spec::{Named, Spec, named};
+use super::state::{State, Variables};
+use super::translator::{Translator, process};
 use super::value::{Fields, Value, process_id};
-
-type Protocol = ThreePhaseCommit;
-
-type Model = three_phase_commit::Model<Protocol>;
 
 /// `ThreePhaseCommit.tla`.
 pub struct ThreePhaseCommitSpec;
@@ -57,7 +46,7 @@ impl Spec for ThreePhaseCommitSpec {
         ("Recover", "one-buffered"),
         ("Answer", "one-buffered"),
         ("GiveUp", "one-buffered"),
-        ("TellAgain", "overlapping"),
+        ("TellAgain", "one-buffered"),
         ("Refuse", "one-buffered"),
         ("Deadline", "lossy"),
         ("Resend", "default"),
@@ -67,7 +56,6 @@ impl Spec for ThreePhaseCommitSpec {
         ("Crash", "one-buffered"),
         ("Drop", "lossy"),
         ("Partition", "partition"),
-        ("Heal", "live-partition"),
     ];
 
     const FAIRNESS_MATTERS_IN: &'static [(&'static str, &'static str, &'static str)] = &[
@@ -77,109 +65,115 @@ impl Spec for ThreePhaseCommitSpec {
         ("InquireAgain", "live-one", "RecoveredLearn"),
         ("Flush", "live-one", "RecoveredLearn"),
         ("Recover", "live-one", "RecoveredLearn"),
-        ("Heal", "live-partition", "RecoveredLearn"),
     ];
 
-    type Model = Model;
-
-    fn model(instance: &Instance) -> Model {
-        let rules: &'static dyn Rules = match instance.flag("Terminates") {
-            true => &Published,
-            false => &TimeoutsAlone,
-        };
-        let participants = instance.count("Participants").into();
-        let protocol =
-            quorate::three_phase_commit::ThreePhaseCommit::with_rules(participants, rules);
-        System::new(
-            Mutated::of(protocol.unwrap()),
-            clients(instance),
-            environment(instance),
-        )
+    fn check(instance: &Instance) -> Box<dyn AnyModel> {
+        ThreePhaseCommitEntry::model(&parameters(instance))
     }
 
-    fn render(instance: &Instance, state: &spec::State<Self>) -> BTreeMap<String, Value> {
+    fn render(instance: &Instance, state: &State<'_>) -> Variables {
         render(instance, state)
     }
 
-    fn invariants() -> Vec<Named<Property<Model>>> {
-        let none_uncertain = Named {
-            name: "NoneUncertain",
-            of_model: Property::holds(NONE_UNCERTAIN, Condition::always(none_uncertain)),
-        };
-        invariants().into_iter().chain([none_uncertain]).collect()
+    /// The model omits a property where a violation of agreement already implies its violation.
+    fn safety(instance: &Instance) -> Vec<Named> {
+        let agreement = parameters(instance).agreement();
+        let mut all = named(&[
+            ("Agreement", agreement),
+            ("Stability", STABILITY),
+            ("Validity", VALIDITY),
+            ("NoneUncertain", NONE_UNCERTAIN),
+        ]);
+        let claims = Self::check(instance).exhibit(None).claims();
+        all.retain(|it| claims.iter().any(|claim| claim.name == it.in_model));
+        all
     }
 
-    fn claims(instance: &Instance) -> Vec<Named<Property<Model>>> {
-        let names = [
+    fn liveness(_: &Instance) -> Vec<Named> {
+        named(&[
             ("NonBlocking", NON_BLOCKING),
             ("RecoveredLearn", RECOVERED_LEARN),
             ("AllCommit", ALL_COMMIT),
-        ];
-        spec::named(names, claims(&clients(instance), &environment(instance)))
-    }
-
-    fn fairness() -> Vec<Named<Fairness<Model>>> {
-        let strong = |name, selects| fair(name, timers(Strength::Strong, Per::Process, selects));
-        vec![
-            fair("Receive", System::deliveries()),
-            strong("StopWaiting", |it| {
-                matches!(it, Timer::Deadline { .. } | Timer::Suspect { .. })
-            }),
-            strong("SayAgain", |it| matches!(it, Timer::Resend { .. })),
-            strong("InquireAgain", |it| matches!(it, Timer::Inquire { .. })),
-            fair("Flush", System::flushes()),
-            fair("Recover", System::recoveries()),
-            fair("Heal", System::heals()),
-        ]
+        ])
     }
 }
 
-fn clients(instance: &Instance) -> Clients {
-    Clients {
+/// The same instance of the model.
+fn parameters(instance: &Instance) -> Parameters {
+    let parameters = Parameters {
         participants: instance.count("Participants"),
         transactions: instance.number("TransactionsMax"),
+        successive: instance.flag("Successive"),
+        on_failure: match instance.flag("Terminates") {
+            true => OnFailure::Terminate,
+            false => OnFailure::DecideAlone,
+        },
         aborts: instance.flag("Aborts"),
-        requests: RequestOrder::Orderly,
+        crashes: instance.number("CrashesMax"),
+        recovery: instance.flag("Recovery"),
+        lost_writes: instance.lost_writes(),
+        losses: instance.number("DropsMax"),
+        duplicates: instance.flag("Duplicates"),
+        partition: instance.flag("Partitions"),
+        timers: match instance.text("Timers") {
+            "accurate" => Timers::Accurate,
+            _ => Timers::Asynchronous,
+        },
+    };
+    instance.assert_valid(parameters.validate());
+    parameters
+}
+
+fn transactions(instance: &Instance) -> Vec<TransactionId> {
+    let all = 1..=u64::from(instance.number("TransactionsMax"));
+    if instance.flag("Successive") {
+        all.map(|epoch| TransactionId { epoch, number: 1 })
+            .collect()
+    } else {
+        all.map(|number| TransactionId { epoch: 1, number })
+            .collect()
     }
 }
 
-fn render(instance: &Instance, state: &SystemState<Protocol, Clients>) -> BTreeMap<String, Value> {
-    assert!(!state.view.name_reused, "the spec never reuses a name");
-    let spec = Rendering { instance };
+fn render(instance: &Instance, state: &State<'_>) -> Variables {
+    let transactions = &transactions(instance);
+    let spec = Rendering {
+        instance,
+        transactions,
+    };
     // What a process that is down knows is what it knew before it first started.
-    let nothing = State::default();
-    let mut processes = vec![&nothing; usize::from(instance.count("Participants")) + 1];
-    for (id, knows) in state.live() {
-        processes[id.index()] = knows;
-        assert!(id == COORDINATOR || (knows.epoch == 0 && knows.begun == 0));
-    }
-    let coordinator = processes[0];
-    let knows = (0..).map(ProcessId).zip(&processes);
-    let knows = knows.map(|(id, knows)| {
-        let unknown = stands("unknown");
-        let each = each(instance, &knows.transactions, unknown, |p| spec.progress(p));
-        (process_id(id), each)
+    let nothing = Memory::default();
+    let memory = |id| state.memory(id).unwrap_or(&nothing);
+    let knows = state.ids().map(|id| {
+        let (known, unknown) = (&memory(id).transactions, stands("unknown"));
+        let each = each(transactions, known, unknown, |it| spec.progress(it));
+        (process_id(process(id)), each)
     });
+    let coordinator = memory(COORDINATOR.index().into());
+    let history: &History = state.history();
+    let (mut crashes, mut drops, mut cut) = (0, 0, BTreeSet::new());
+    if let Some(guard) = state.guard {
+        (crashes, drops) = (guard.crashes as u64, guard.losses as u64);
+        cut.extend(guard.apart.iter().copied().map(process));
+    }
     let variables = [
         ("epoch", coordinator.epoch.into()),
         ("begun", coordinator.begun.into()),
         ("knows", Value::function(knows)),
-        ("begins", u64::from(state.view.begins).into()),
         (
             "told",
-            each(
-                instance,
-                &state.view.transactions,
-                facts(&Told::default()),
-                facts,
-            ),
+            told(transactions, &history.voted_yes, &history.decided),
         ),
+        ("crashes", crashes.into()),
+        ("drops", drops.into()),
+        ("cut", process_ids(&cut)),
     ];
-    spec.variables(instance, state, variables)
+    spec.variables(state, variables)
 }
 
 struct Rendering<'a> {
     instance: &'a Instance,
+    transactions: &'a [TransactionId],
 }
 
 impl Rendering<'_> {
@@ -205,7 +199,7 @@ impl Rendering<'_> {
     }
 }
 
-impl Translator<Protocol> for Rendering<'_> {
+impl Translator<ThreePhaseCommit> for Rendering<'_> {
     const HAS_LAZY_RECORDS: bool = true;
 
     fn disk(&self, of: ProcessId, durable: &Durable) -> Value {
@@ -226,7 +220,12 @@ impl Translator<Protocol> for Rendering<'_> {
             ("epoch", (*epoch).into()),
             (
                 "remembered",
-                each(self.instance, transactions, "unknown".into(), remembered),
+                each(
+                    self.transactions,
+                    transactions,
+                    "unknown".into(),
+                    remembered,
+                ),
             ),
         ])
     }
@@ -255,8 +254,12 @@ impl Translator<Protocol> for Rendering<'_> {
         }
     }
 
-    fn message(&self, envelope: &Envelope<Message>) -> (&'static str, Fields) {
-        let (kind, more) = match &envelope.message {
+    fn request(&self, _: ProcessId, asked: &Request) -> (&'static str, Fields) {
+        request(self.instance, asked)
+    }
+
+    fn message(&self, _: ProcessId, _: ProcessId, message: &Message) -> (&'static str, Fields) {
+        let (kind, more) = match message {
             Message::Prepare { participants, .. } => {
                 self.check_participants(participants);
                 ("Prepare", None)
@@ -277,7 +280,7 @@ impl Translator<Protocol> for Rendering<'_> {
             }
             Message::Inquire { .. } => ("Inquire", None),
         };
-        let transaction = ("transaction", name(envelope.message.transaction()));
+        let transaction = ("transaction", name(message.transaction()));
         (kind, more.into_iter().chain([transaction]).collect())
     }
 }

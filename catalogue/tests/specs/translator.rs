@@ -1,21 +1,29 @@
 //! Disks, pending records and envelopes, as every spec with a buffered disk represents them.
 
-use std::collections::BTreeMap;
-
 use quorate::protocol::{Pending, ProcessId, Protocol, RecordOf, Release};
-use quorate_system::{Application, Envelope, SystemState};
+use quorate_actors::adapter::{Message, MessageOf};
+use stateright::actor::Id;
 
-use super::environment::with_environment;
-use super::instance::Instance;
-use super::value::{Fields, Value, process_id};
+use super::state::{State, Variables};
+use super::value::{Fields, Value};
+
+/// The process that an actor runs.
+pub fn process(id: Id) -> ProcessId {
+    ProcessId(u16::try_from(usize::from(id)).expect("few actors"))
+}
 
 /// Translates a protocol's types into its spec's values, and panics if the spec has no such value.
-pub trait Translator<P: Protocol + 'static> {
+pub trait Translator<P: Protocol + Clone + 'static> {
     /// If not, every record must be forced, and the spec has no field `forced`.
     const HAS_LAZY_RECORDS: bool;
 
-    /// The spec's number for a process.
-    const ID: fn(ProcessId) -> Value = process_id;
+    /// The spec's number for process 0.
+    const FIRST_ID: u64 = 0;
+
+    /// The spec's number for a process, or for the client.
+    fn id(&self, process: ProcessId) -> Value {
+        (Self::FIRST_ID + u64::from(process.0)).into()
+    }
 
     fn disk(&self, of: ProcessId, durable: &P::Durable) -> Value;
 
@@ -24,7 +32,15 @@ pub trait Translator<P: Protocol + 'static> {
     fn output(&self, of: ProcessId, output: &P::Output) -> Value;
 
     /// A message's `type`, and its other fields except `from` and `to`.
-    fn message(&self, envelope: &Envelope<P::Message>) -> (&'static str, Fields);
+    fn message(
+        &self,
+        from: ProcessId,
+        to: ProcessId,
+        message: &P::Message,
+    ) -> (&'static str, Fields);
+
+    /// The same for a request, which is a message from the client.
+    fn request(&self, to: ProcessId, request: &P::Request) -> (&'static str, Fields);
 
     /// The position that is reported when a lazy record becomes durable. The specs leave this
     /// report implicit, so it must be the record's only release.
@@ -32,24 +48,39 @@ pub trait Translator<P: Protocol + 'static> {
         None
     }
 
-    /// The spec's `own` variables, with `disk`, `pending` and those of the environment.
-    fn variables<A: Application<P>>(
+    /// The spec's `own` variables, with `up`, `disk`, `pending` and `messages`. The model's actors
+    /// must be `Node<P>`.
+    fn variables(
         &self,
-        instance: &Instance,
-        state: &SystemState<P, A>,
+        state: &State<'_>,
         own: impl IntoIterator<Item = (&'static str, Value)>,
-    ) -> BTreeMap<String, Value> {
-        let (mut disks, mut pending) = (Vec::new(), Vec::new());
-        for (id, process) in state.processes() {
-            let entries = process.pending().map(|entry| self.pending(id, entry));
-            pending.push((Self::ID(id), Value::sequence(entries)));
-            disks.push((Self::ID(id), self.disk(id, &process.durable)));
+    ) -> Variables {
+        let (mut up, mut disks, mut pending) = (Vec::new(), Vec::new(), Vec::new());
+        for id in state.ids() {
+            let of = process(id);
+            if state.is_up(id) {
+                up.push(self.id(of));
+            }
+            let entries = state.pending(id).into_iter();
+            let entries = entries.map(|entry| self.pending(of, entry));
+            pending.push((self.id(of), Value::sequence(entries)));
+            disks.push((self.id(of), self.disk(of, &state.storage(id))));
         }
-        let own = own.into_iter().chain([
+        let messages = state.messages::<MessageOf<P>>().into_iter().map(|it| {
+            let (from, to) = (process(it.src), process(it.dst));
+            match it.msg {
+                Message::Peer(message) => self.envelope(from, to, self.message(from, to, message)),
+                Message::Request(request) => self.envelope(from, to, self.request(to, request)),
+                other => panic!("an actor receives {other:?}"),
+            }
+        });
+        let all = own.into_iter().chain([
+            ("up", Value::set(up)),
             ("disk", Value::function(disks)),
             ("pending", Value::function(pending)),
+            ("messages", Value::set(messages)),
         ]);
-        with_environment(instance, state, Self::ID, |it| self.envelope(it), own)
+        all.map(|(name, value)| (name.to_owned(), value)).collect()
     }
 
     fn pending(&self, of: ProcessId, entry: &Pending<P>) -> Value {
@@ -62,11 +93,7 @@ pub trait Translator<P: Protocol + 'static> {
             releases = &[];
         }
         let waiting = releases.iter().map(|release| match release {
-            Release::Send { to, message } => self.envelope(&Envelope {
-                from: of,
-                to: *to,
-                message: message.clone(),
-            }),
+            Release::Send { to, message } => self.envelope(of, *to, self.message(of, *to, message)),
             Release::Emit(output) => self.output(of, output),
             Release::Durable(_) => panic!("the spec has no report for {:?}", entry.record),
         });
@@ -78,12 +105,12 @@ pub trait Translator<P: Protocol + 'static> {
         Value::record(fields.into_iter().chain(forced))
     }
 
-    fn envelope(&self, envelope: &Envelope<P::Message>) -> Value {
-        let (kind, fields) = self.message(envelope);
+    fn envelope(&self, from: ProcessId, to: ProcessId, content: (&'static str, Fields)) -> Value {
+        let (kind, fields) = content;
         Value::record(fields.into_iter().chain([
             ("type", kind.into()),
-            ("from", Self::ID(envelope.from)),
-            ("to", Self::ID(envelope.to)),
+            ("from", self.id(from)),
+            ("to", self.id(to)),
         ]))
     }
 }

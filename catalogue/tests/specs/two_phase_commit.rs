@@ -1,41 +1,27 @@
 //! A state of the model as the spec has it: a value for each variable of `TwoPhaseCommit.tla`.
 //!
-//! Nothing is left out. What is a constant of the spec (that all participants take part in each
-//! transaction, whom a participant may ask) is checked to be that constant.
+//! What is a constant of the spec (that all participants take part in each transaction, whom a
+//! participant may ask) is checked to be that constant.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::atomic_commit::Output;
 use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::{
-    COORDINATOR, Coordinator, Durable, Message, Participant, Progress, Record, State, Status,
-    Timer, TransactionId,
+    COORDINATOR, Coordinator, Durable, Message, Output, Participant, Progress, Record, Request,
+    State as Memory, Status, TransactionId,
 };
-use quorate_checker::{Fairness, Property, Strength};
-use quorate_models::atomic_commit::ALL_COMMIT;
-use quorate_models::atomic_commit::application::{Clients, Told};
-use quorate_models::two_phase_commit::liveness::{
-    self, COMMIT_FORGOTTEN, EVERYBODY_DECIDES, IN_DOUBT_DECIDES, NON_BLOCKING, ONE_KNOWS_ALL_LEARN,
-};
-use quorate_models::two_phase_commit::mutants::{MutatedTwoPhaseCommit, unmutated};
-use quorate_models::two_phase_commit::parameters::Parameters;
-use quorate_models::two_phase_commit::{self, model};
-use quorate_system::framework::{Framework, RequestOrder};
-use quorate_system::{Envelope, System, SystemState};
+use quorate_actors::adapter::Code;
+use quorate_actors::two_phase_commit::{History, Size, TwoPhaseCommit, check};
+use quorate_checker::check::AnyModel;
 
 use super::atomic_commit::{
-    each, facts, invariants, name, output, participants as participants_of, process_ids,
+    each, name, output, participants as participants_of, process_ids, request, told,
 };
-use super::environment::environment;
-use super::fairness::{Per, fair, recoveries, timers};
 use super::instance::Instance;
-use super::spec::{self, Named, Spec};
+use super::spec::{Named, Spec, named};
+use super::state::{State, Variables};
 use super::translator::Translator;
 use super::value::{Fields, Value};
-
-type Protocol = MutatedTwoPhaseCommit;
-
-type Model = two_phase_commit::Model<Protocol>;
 
 /// `TwoPhaseCommit.tla`.
 pub struct TwoPhaseCommitSpec;
@@ -46,11 +32,11 @@ impl Spec for TwoPhaseCommitSpec {
     const MATTERS_IN: &'static [(&'static str, &'static str)] = &[
         ("Begin", "one"),
         ("Prepare", "one"),
-        ("CountYes", "patient"),
+        ("CountYes", "cooperative"),
         ("Commit", "one"),
         ("CountNo", "one"),
-        ("Abort", "patient"),
-        ("Deadline", "one-buffered"),
+        ("Abort", "retiring"),
+        ("Deadline", "one"),
         ("CountAcknowledge", "one"),
         ("Resend", "one-buffered"),
         ("Answer", "one"),
@@ -63,7 +49,7 @@ impl Spec for TwoPhaseCommitSpec {
         ("IgnorePrepare", "retiring"),
         ("ReceiveCommit", "one"),
         ("ReceiveAbort", "one"),
-        ("AbortWork", "one"),
+        ("AbortWork", "retiring"),
         ("AskAround", "one"),
         ("AnswerPeer", "cooperative"),
         ("RefuseWork", "one-buffered"),
@@ -75,90 +61,74 @@ impl Spec for TwoPhaseCommitSpec {
     ];
 
     const FAIRNESS_MATTERS_IN: &'static [(&'static str, &'static str, &'static str)] = &[
-        ("Receive", "live-one", "InDoubtDecides"),
-        ("Deadline", "live-one", "InDoubtDecides"),
-        // Two messages must be lost: the Commit, once it is received, and its acknowledgement.
-        ("Resend", "live-one", "CommitForgotten"),
-        ("AskAround", "live-one", "InDoubtDecides"),
-        ("Flush", "live-one", "InDoubtDecides"),
-        ("RecoverCoordinator", "live-one", "InDoubtDecides"),
-        ("RecoverParticipant", "live-one", "InDoubtDecides"),
+        ("Receive", "live-one", "NobodyStaysInDoubt"),
+        ("Deadline", "live-one", "CoordinatorForgets"),
+        ("Resend", "live-one", "CoordinatorForgets"),
+        ("AskAround", "live-one", "NobodyStaysInDoubt"),
+        ("Flush", "live-one", "NobodyStaysInDoubt"),
     ];
 
-    type Model = Model;
-
-    fn model(instance: &Instance) -> Model {
-        let parameters = parameters(instance);
-        model(&parameters, unmutated(&parameters)).model
+    fn check(instance: &Instance) -> Box<dyn AnyModel> {
+        let mut size = Size::default();
+        size.participants = u8::try_from(instance.count("Participants")).expect("few");
+        size.transactions = instance.number("TransactionsMax");
+        size.later_transaction = instance.flag("Later");
+        size.cooperative = instance.flag("Cooperative");
+        size.restarts = instance.number("Restarts");
+        size.lost_writes = instance.lost_writes();
+        Box::new(check(size, Code::default()))
     }
 
-    fn render(instance: &Instance, state: &spec::State<Self>) -> BTreeMap<String, Value> {
+    fn render(instance: &Instance, state: &State<'_>) -> Variables {
         render(instance, state)
     }
 
-    fn invariants() -> Vec<Named<Property<Model>>> {
-        invariants()
+    fn safety(_: &Instance) -> Vec<Named> {
+        named(&[
+            ("Agreement", "agreement"),
+            ("Stability", "stability"),
+            ("Validity", "validity"),
+        ])
     }
 
-    fn claims(instance: &Instance) -> Vec<Named<Property<Model>>> {
-        let names = [
-            ("InDoubtDecides", IN_DOUBT_DECIDES),
-            ("CommitForgotten", COMMIT_FORGOTTEN),
-            ("NonBlocking", NON_BLOCKING),
-            ("OneKnowsAllLearn", ONE_KNOWS_ALL_LEARN),
-            ("EverybodyDecides", EVERYBODY_DECIDES),
-            ("AllCommit", ALL_COMMIT),
-        ];
-        spec::named(names, liveness::claims(&parameters(instance)))
-    }
-
-    fn fairness() -> Vec<Named<Fairness<Model>>> {
-        let weak = |name, selects| fair(name, timers(Strength::Weak, Per::Timer, selects));
-        vec![
-            fair("Receive", System::deliveries()),
-            weak("Deadline", |it| matches!(it, Timer::Deadline(_))),
-            weak("Resend", |it| matches!(it, Timer::Resend(_))),
-            weak("AskAround", |it| matches!(it, Timer::Inquire(_))),
-            fair("Flush", System::flushes()),
-            fair("RecoverCoordinator", recoveries(|id| id == COORDINATOR)),
-            fair("RecoverParticipant", recoveries(|id| id != COORDINATOR)),
-        ]
+    fn liveness(_: &Instance) -> Vec<Named> {
+        named(&[
+            ("NobodyStaysInDoubt", "nobody stays in doubt"),
+            ("CoordinatorForgets", "the coordinator forgets"),
+            ("NonBlocking", "nobody blocks if the coordinator stays down"),
+            ("BlocksOnlyWithAll", "a participant blocks only if all do"),
+        ])
     }
 }
 
-/// The same instance of the model.
-fn parameters(instance: &Instance) -> Parameters {
-    let parameters = Parameters {
-        framework: Framework::System,
-        participants: instance.count("Participants"),
-        transactions: instance.number("TransactionsMax"),
-        cooperative: instance.flag("Cooperative"),
-        aborts: instance.flag("Aborts"),
-        requests: RequestOrder::Orderly,
-        symmetry: false,
-        environment: environment(instance),
-        ..Parameters::default()
+fn render(instance: &Instance, state: &State<'_>) -> Variables {
+    let numbers = 1..=u64::from(instance.number("TransactionsMax"));
+    let mut transactions = Vec::from_iter(numbers.map(|number| TransactionId { epoch: 1, number }));
+    if instance.flag("Later") {
+        transactions.push(TransactionId {
+            epoch: 2,
+            number: 1,
+        });
+    }
+    let spec = Rendering {
+        instance,
+        transactions: &transactions,
     };
-    instance.assert_valid(parameters.validate());
-    parameters
-}
-
-fn render(instance: &Instance, state: &SystemState<Protocol, Clients>) -> BTreeMap<String, Value> {
-    assert!(!state.view.name_reused, "the spec never reuses a name");
-    let spec = Rendering { instance };
     // What a process that is down knows is what it knew before it first started.
     let mut coordinator = &Coordinator::default();
     let nothing = Participant::default();
     let mut participants = vec![&nothing; usize::from(instance.count("Participants"))];
-    for (id, knows) in state.live() {
-        match knows {
-            State::Coordinator(knows) => coordinator = knows,
-            State::Participant(knows) => participants[id.index() - 1] = knows,
+    for id in state.ids() {
+        match state.memory(id) {
+            Some(Memory::Coordinator(knows)) => coordinator = knows,
+            Some(Memory::Participant(knows)) => participants[usize::from(id) - 1] = knows,
+            None => {}
         }
     }
     let progress = &coordinator.transactions;
     let statuses = (1..).map(ProcessId).zip(&participants);
     let statuses = statuses.map(|(id, participant)| spec.statuses(id, &participant.statuses));
+    let history: &History = state.history();
     let variables = [
         ("epoch", coordinator.epoch.into()),
         ("begun", coordinator.begun.into()),
@@ -173,17 +143,18 @@ fn render(instance: &Instance, state: &SystemState<Protocol, Clients>) -> BTreeM
             "watermark",
             Value::sequence(participants.iter().map(|p| name(p.watermark))),
         ),
-        ("begins", u64::from(state.view.begins).into()),
         (
             "told",
-            spec.each(&state.view.transactions, facts(&Told::default()), facts),
+            told(&transactions, &history.voted_yes, &history.decided),
         ),
+        ("stable", false.into()),
     ];
-    spec.variables(instance, state, variables)
+    spec.variables(state, variables)
 }
 
 struct Rendering<'a> {
     instance: &'a Instance,
+    transactions: &'a [TransactionId],
 }
 
 impl Rendering<'_> {
@@ -193,7 +164,7 @@ impl Rendering<'_> {
         unknown: Value,
         value: impl Fn(&T) -> Value,
     ) -> Value {
-        each(self.instance, known, unknown, value)
+        each(self.transactions, known, unknown, value)
     }
 
     fn check_participants(&self, participants: &BTreeSet<ProcessId>) {
@@ -249,7 +220,7 @@ impl Rendering<'_> {
     }
 }
 
-impl Translator<Protocol> for Rendering<'_> {
+impl Translator<TwoPhaseCommit> for Rendering<'_> {
     const HAS_LAZY_RECORDS: bool = true;
 
     fn disk(&self, of: ProcessId, durable: &Durable) -> Value {
@@ -309,14 +280,18 @@ impl Translator<Protocol> for Rendering<'_> {
         }
     }
 
-    fn message(&self, envelope: &Envelope<Message>) -> (&'static str, Fields) {
-        let (kind, more) = match &envelope.message {
+    fn request(&self, _: ProcessId, asked: &Request) -> (&'static str, Fields) {
+        request(self.instance, asked)
+    }
+
+    fn message(&self, _: ProcessId, to: ProcessId, message: &Message) -> (&'static str, Fields) {
+        let (kind, more) = match message {
             Message::Prepare {
                 peers,
                 retired_below,
                 ..
             } => {
-                self.check_peers(envelope.to, peers);
+                self.check_peers(to, peers);
                 ("Prepare", Some(("retiredBelow", name(*retired_below))))
             }
             Message::Vote { vote, .. } => {
@@ -329,7 +304,7 @@ impl Translator<Protocol> for Rendering<'_> {
             Message::Acknowledge { .. } => ("Acknowledge", None),
             Message::Inquire { .. } => ("Inquire", None),
         };
-        let transaction = ("transaction", name(envelope.message.transaction()));
+        let transaction = ("transaction", name(message.transaction()));
         (kind, more.into_iter().chain([transaction]).collect())
     }
 }

@@ -202,8 +202,10 @@ fn bounds(mut check: Phased, size: Size) -> Phased {
 /// What the processes have reported to the client. A crash does not erase it.
 #[derive(Clone, Debug, Default, Hash, PartialEq)]
 pub struct History {
-    voted_yes: BTreeSet<(TransactionId, Id)>,
-    decided: BTreeSet<(TransactionId, Id, Decision)>,
+    /// The Yes votes that participants have reported.
+    pub voted_yes: BTreeSet<(TransactionId, Id)>,
+    /// The decisions that processes have reported.
+    pub decided: BTreeSet<(TransactionId, Id, Decision)>,
     /// The No votes of participants that had not aborted, and might therefore vote Yes later.
     voted_no_early: BTreeSet<(TransactionId, Id)>,
     /// The transactions that a process has refused as finished before any had decided them.

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use clap::ValueEnum;
 use derive_where::derive_where;
-use quorate::protocol::{Driver, HoldBack, Input, Protocol};
+use quorate::protocol::{Driver, HoldBack, Input, Pending, Protocol};
 use quorate_checker::Host;
 use serde::Serialize;
 use stateright::actor::{Actor, ActorModelAction, Command, Out};
@@ -63,6 +63,11 @@ impl<P: Protocol + Clone> Disk<P> {
     /// The number of records that a crash would lose.
     pub fn unsynced(&self) -> usize {
         self.hold_back.len()
+    }
+
+    /// Those records, oldest first, each with the effects that wait for it.
+    pub fn pending(&self) -> impl Iterator<Item = &Pending<P>> {
+        self.hold_back.pending()
     }
 
     /// Passes a message or a timeout to the process. Any other `action` ends a sync of `count`

@@ -308,6 +308,12 @@ impl Exhibit {
         Self { notes, ..self }
     }
 
+    /// The model that the full search explores. The comparison with TLC walks it.
+    #[doc(hidden)]
+    pub fn model(&self) -> &ErasedModel {
+        &self.claimed.model
+    }
+
     /// Returns a handle that lets another thread use this model.
     pub(crate) fn shared(&self) -> Arc<Self> {
         let (model, properties, fairness) = self.claimed.parts();

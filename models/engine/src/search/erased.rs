@@ -153,6 +153,12 @@ impl ErasedState {
         }
     }
 
+    /// The hidden part, such as a disk's unsynced writes, if there is one. Panics unless it is a `T`.
+    pub fn hidden<T: 'static>(&self) -> Option<&T> {
+        let WithHidden(_, hidden) = Value::whole(&*self.0).downcast_ref()?;
+        Some(hidden.revealed())
+    }
+
     pub(crate) fn with_hidden(self, hidden: Option<Self>) -> Self {
         match hidden {
             Some(hidden) => Self(Arc::new(WithHidden(self, hidden))),

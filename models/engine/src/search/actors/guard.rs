@@ -144,8 +144,10 @@ pub struct GuardedState {
     #[doc(hidden)]
     pub apart: Vec<Id>,
     processes: usize,
-    crashes: usize,
-    losses: usize,
+    #[doc(hidden)]
+    pub crashes: usize,
+    #[doc(hidden)]
+    pub losses: usize,
     /// The messages of the last step that can never arrive. Only reports read them, so they do not
     /// distinguish states.
     #[doc(hidden)]
