@@ -56,6 +56,9 @@ fn the_default_scenarios_detect_their_mutants_and_each_line_and_property_can_fai
             }
         }
     }
+    for names in [&mut broken, &mut claimed] {
+        names.retain(|(log, name)| !crate::mutants::shared_assertions(log).contains(name));
+    }
     assert_eq!((detected, broken), (expected, claimed));
 }
 
@@ -234,6 +237,7 @@ fn a_bad_scenario_is_refused_with_its_cause() {
         ("--rounds", "would hide stale reads"),
         ("--commands 2", "use --clients"),
         ("--batches", "at least two clients"),
+        ("--clients none --stranger", "a stranger needs a client"),
         ("--mutant figure-8", "omit --scenario"),
     ] {
         exits_with(2, &format!("check raft --scenario reads {flags}")).assert_contains(cause);

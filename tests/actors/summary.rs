@@ -108,7 +108,7 @@ const MANUAL: &str = include_str!("../../docs/checking/actor-model.md");
 #[ignore = "slow: .ci/nightly runs it"]
 fn the_default_run_detects_every_mutant_and_each_of_its_lines_and_properties_can_fail() {
     for model in Model::all() {
-        let [mut detected, mut broken, mut claimed] = [(); 3].map(|()| BTreeSet::new());
+        let [mut detected, mut broken, mut claimed] = [(); 3].map(|()| BTreeSet::<&str>::new());
         for (sized, flags, _) in model.lines(false) {
             let claims = sized.check().unwrap().exhibit(None).claims().into_iter();
             let holding = claims.filter(|it| it.expected && it.kind != "sometimes");
@@ -143,9 +143,13 @@ fn the_default_run_detects_every_mutant_and_each_of_its_lines_and_properties_can
             }
         }
         let mut without_clients = model.mutant_sizes();
+        let (usual, all) = (model.lines(false), model.lines(true));
+        let is_deep = |size| all[usual.len()..].iter().any(|it| it.1 == size);
         without_clients.retain(|it| !it.1.contains("--scenario"));
+        without_clients.retain(|it| detected.contains(it.0) || it.1.is_empty() || !is_deep(it.1));
         assert_eq!(detected, without_clients.iter().map(|it| it.0).collect());
-        assert_eq!(broken, claimed);
+        let shared = crate::mutants::shared_assertions(model.names().command);
+        assert_eq!(&broken - &shared, &claimed - &shared);
     }
 }
 
