@@ -1,6 +1,6 @@
 //! The names of the assertions.
 
-#![expect(missing_docs, reason = "each value describes its assertion")]
+#![allow(missing_docs, reason = "each value describes its assertion")]
 
 pub const TERMS: &str = "a message carries its sender's term";
 pub const TERMS_GROW: &str = "a term never decreases, and its vote never changes";
