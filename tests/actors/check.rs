@@ -249,6 +249,16 @@ fn a_part_of_a_name_selects_a_property_and_overrides_that_of_a_mutant() {
     assert_eq!((status, names.join(" ")), (0, "agreement".into()));
 }
 
+#[test]
+fn a_word_selects_an_assertion_only_if_it_selects_no_other_property() {
+    let selected = |word| checked(&format!("raft --servers 1 --terms 1 --property {word}")).1;
+    assert_eq!(
+        selected("commit"),
+        ["all running servers commit one leader's log"]
+    );
+    assert_eq!(selected("carries"), ["a message carries its sender's term"]);
+}
+
 #[cfg(unix)]
 #[test]
 fn an_interrupted_check_reports_and_is_undecided() {

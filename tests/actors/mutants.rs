@@ -3,9 +3,6 @@
 use std::collections::BTreeSet;
 
 use itertools::Itertools;
-use quorate::protocol::ProcessSet;
-use quorate::raft::{Limits, Register};
-use quorate_actors::raft;
 use quorate_actors::selection::Model;
 
 /// The names of the methods of the trait `Rules` in this source file.
@@ -30,23 +27,10 @@ fn each_method_of_rules_has_a_mutant() {
     }
 }
 
-/// The assertions that a log's own model shares with its scenarios. A mutant of either suffices to
-/// show that one can fail.
-pub fn shared_assertions(model: &str) -> BTreeSet<&'static str> {
-    if model != "raft" {
-        return BTreeSet::new();
-    }
-    let mut settings = raft::Size::default().settings;
-    settings.deployed = true;
-    let extensions = settings.raft_extensions();
-    let all = raft::assertions::<Register>(ProcessSet::default(), extensions, Limits::default());
-    all.iter().map(|(name, _)| name).collect()
-}
-
 #[test]
-fn each_assertion_of_a_log_has_a_mutant() {
+fn each_assertion_has_a_mutant() {
     for model in Model::all() {
-        let mut open = shared_assertions(model.names().command);
+        let mut open = BTreeSet::from_iter(model.assertions());
         for mutant in model.mutants() {
             open.remove(mutant.breaks);
         }

@@ -56,8 +56,10 @@ fn the_default_scenarios_detect_their_mutants_and_each_line_and_property_can_fai
             }
         }
     }
+    // A log shares its assertions with its scenarios. `mutants.rs` shows that each has a mutant.
+    let shared = Vec::from_iter(Model::all().iter().flat_map(Model::assertions));
     for names in [&mut broken, &mut claimed] {
-        names.retain(|(log, name)| !crate::mutants::shared_assertions(log).contains(name));
+        names.retain(|(_, name)| !shared.contains(name));
     }
     assert_eq!((detected, broken), (expected, claimed));
 }

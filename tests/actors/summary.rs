@@ -148,7 +148,8 @@ fn the_default_run_detects_every_mutant_and_each_of_its_lines_and_properties_can
         without_clients.retain(|it| !it.1.contains("--scenario"));
         without_clients.retain(|it| detected.contains(it.0) || it.1.is_empty() || !is_deep(it.1));
         assert_eq!(detected, without_clients.iter().map(|it| it.0).collect());
-        let shared = crate::mutants::shared_assertions(model.names().command);
+        // A log shares its assertions with its scenarios. `mutants.rs` shows that each has a mutant.
+        let shared = BTreeSet::from_iter(model.assertions());
         assert_eq!(&broken - &shared, &claimed - &shared);
     }
 }

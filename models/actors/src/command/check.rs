@@ -255,8 +255,14 @@ impl Search {
         let known: Vec<_> = models.iter().map(|it| self.checkable(it)).try_collect()?;
         let all = known.iter().flatten().unique().map(|it| (*it, *it));
         let (all, mut wanted) = (all.collect_vec(), Vec::new());
+        // The names of the assertions have many common words, such as "commit". A word thus selects
+        // an assertion only if it selects nothing else.
+        let assertions = models.iter().flat_map(Model::assertions).collect_vec();
+        let mut others = all.clone();
+        others.retain(|(name, _)| !assertions.contains(name));
         for text in &self.property {
-            wanted.extend(named_by(text, &all).ok_or_else(|| {
+            let named = named_by(text, &others).or_else(|| named_by(text, &all));
+            wanted.extend(named.ok_or_else(|| {
                 let names = all.iter().map(|it| it.0).join("\n  ");
                 format!(
                     "this run has no property '{text}' to select; choose among these:\n  {names}"
