@@ -10,7 +10,7 @@ use crate::properties::{Condition, Property};
 /// The maximum number of state properties. Stateright takes function pointers instead of closures,
 /// so a fixed number of functions is generated at compile time, one for each property. A model with
 /// more is refused.
-pub(crate) const PROPERTIES_MAX: usize = 32;
+pub(crate) const PROPERTIES_MAX: usize = 64;
 
 /// The name of an invariant that is always true. Without it, Stateright would stop searching once
 /// every property had an example or a counterexample.
@@ -68,6 +68,8 @@ impl<M: Model> AsStateright<M> {
     /// Stateright takes function pointers, which cannot capture `i`.
     const HOLDS: [fn(&Self, &M::State) -> bool; PROPERTIES_MAX] = holds![
         0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31
+        32 33 34 35 36 37 38 39 40 41 42 43 44 45 46 47 48 49 50 51 52 53 54 55 56 57 58 59 60 61
+        62 63
     ];
 }
 
