@@ -91,7 +91,7 @@ fn changes<M: StateMachine>() -> Mutants<M> {
         )
         .named(
             "leaves-joint-early",
-            QUORUM,
+            membership::ONE_AT_A_TIME,
             "a new leader leaves a joint configuration that is not committed",
         )
         .at(sizes::REMOVAL),

@@ -8,6 +8,7 @@ use quorate::raft::{
 use quorate_actors::assertions::{self, Assertions};
 
 pub const THROUGH_JOINT: &str = "the voters change only through a joint entry";
+pub const ONE_AT_A_TIME: &str = "a leader appends a membership only once the last one is committed";
 pub const HAS_VOTERS: &str = "no change removes the last voter";
 pub const NEW_IDS: &str = "no change adds an id that was used before";
 pub const HAS_STORED: &str = "a leader promotes only learners that have stored their addition";
@@ -28,6 +29,7 @@ pub fn add_assertions<M: StateMachine>(
         .assert(THROUGH_JOINT, move |it| {
             each_change(it, first, passes_through_joint)
         })
+        .assert(ONE_AT_A_TIME, waits_for_the_commit)
         .assert(HAS_VOTERS, move |it| {
             each_change(it, first, |_, later| !later.next.is_empty())
         })
@@ -72,6 +74,18 @@ fn passes_through_joint(earlier: Membership, later: Membership) -> bool {
         Stage::Joint => later.stage == Stage::Stable && later.voters == earlier.next,
         _ => later.voters == earlier.voters,
     }
+}
+
+/// Until a joint membership is committed, the old voters can still elect a leader without it.
+fn waits_for_the_commit<M: StateMachine>(step: &Step<'_, M>) -> bool {
+    let last = step.before.log.last().index;
+    if !matches!(step.after.role, Role::Leader(_)) || step.after.log.last().index == last {
+        return true;
+    }
+    let indexes = memberships::<M>(&step.after.log).map(|(index, _)| index);
+    indexes
+        .tuple_windows()
+        .all(|(earlier, later)| later <= last || earlier <= step.after.commit)
 }
 
 fn adds_only_new_ids(earlier: Membership, later: Membership) -> bool {
