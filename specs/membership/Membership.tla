@@ -1,12 +1,19 @@
 ----------------------------- MODULE Membership -----------------------------
 (***************************************************************************)
 (* Raft's membership changes: joint consensus (section 6 of the paper),    *)
-(* with learners (section 4.2.1 of the thesis).                            *)
+(* with learners (section 4.2.1 of the thesis).  The servers have the      *)
+(* options of real nodes, as in the scenarios of the actor models:         *)
+(* Pre-Vote (9.6), ignoring candidates (4.2.3), leadership transfer        *)
+(* (3.10), and the checks for rolled-back disks.                           *)
 (*                                                                         *)
-(* Raft.tla has the other features and environments.  Here disks are       *)
-(* atomic, links are FIFO queues that lose their oldest message when they  *)
-(* are full, timers fire at any time, and servers crash and recover.       *)
-(* Every log entry is a no-op or a configuration.                          *)
+(* Server 1 leads term 1 initially.  The first entry of every log is       *)
+(* compacted, so a new server receives it as a snapshot of one chunk.      *)
+(* Every other entry is a no-op or a configuration.                        *)
+(*                                                                         *)
+(* The network is a set: a message may arrive any number of times, in any  *)
+(* order, or never.  Servers restart any number of times, and disks are    *)
+(* atomic.  Leaders send no periodic heartbeats.  Raft.tla has those, and  *)
+(* lost writes and liveness.                                               *)
 (*                                                                         *)
 (* A change can take several stages in one step of the leader.  So the     *)
 (* handlers are functions from a step in progress to a step in progress.   *)
@@ -15,24 +22,29 @@ EXTENDS Naturals, Sequences, FiniteSets, TLC
 
 CONSTANTS
   Servers,      \* {1, ..., n}.
-  FirstVoters,  \* The voters of the new cluster.
-  Goals,        \* The sets of voters that the operator asks for, once each.
-  TermsMax,     \* The highest term.
-  LinkMax,      \* The capacity of a link.
-  CrashesMax    \* The number of crashes.  One server is down at a time.
+  FirstVoters,  \* {1, ..., k}: the voters of the new cluster.
+  NextVoters,   \* The voters that the operator asks server 1 for, or {}.
+  ThenVoters,   \* The voters that it asks each of those for, or {}.
+  TransferTo,   \* The server to which the operator asks server 1 to transfer
+                \* its leadership, or 0.
+  SecondOwner,  \* The server that may ask for pre-votes for term 2, or 0.
+  MayCrash,     \* The servers that may crash.
+  Losses,       \* Whether a step may remove a message from the network.
+  \* Two constants keep instances small.
+  Undelivered,  \* The types of the messages that never arrive.
+  Arrivals      \* If it is not empty, the only messages that arrive.
 
 VARIABLES
   server,       \* server[i]: the term, vote, log, commit index and role of i.
   up,           \* The servers that are up.
-  links,        \* links[i][j]: the messages from i to j, oldest first.
-  accepted,     \* History: the changes that leaders have accepted.
-  elected,      \* History: elected[t] are the leaders of term t.
-  committed,    \* History: the committed entries, each with the lowest term
+  messages,     \* The messages in flight.
+  elected,      \* History: the terms and their leaders.
+  committed     \* History: the committed entries, each with the lowest term
                 \* of a server that committed it.
-  crashes       \* The number of crashes so far.
 
-vars == <<server, up, links, accepted, elected, committed, crashes>>
+vars == <<server, up, messages, elected, committed>>
 
+Operator == Cardinality(Servers) + 1
 Nobody == 0
 Max(S) == CHOOSE n \in S : \A k \in S : n >= k
 Min(S) == CHOOSE n \in S : \A k \in S : n <= k
@@ -52,10 +64,14 @@ First ==
 
 NoOp == [stage |-> "none"]
 
+\* The log that the snapshot stands for.
+Compacted == <<[term |-> 1, val |-> NoOp]>>
+
 Members(c) == c.voters \union c.next
 Voting(c) == IF c.stage = "joint" THEN Members(c) ELSE c.voters
 Learners(c) == Members(c) \ Voting(c)
 
+Begun(c, next) == [c EXCEPT !.stage = "catchingUp", !.next = next, !.used = @ \union next]
 Joint(c) == [c EXCEPT !.stage = "joint"]
 Finished(c) == [c EXCEPT !.stage = "stable", !.voters = c.next]
 
@@ -87,49 +103,67 @@ Replicas(s) ==
 -----------------------------------------------------------------------------
 (***************************************************************************)
 (* A step in progress is a server's state, with its `id` and the messages  *)
-(* that it has `sent` to each server.                                      *)
+(* that it has `sent`.                                                     *)
 (***************************************************************************)
-Begin(i) == server[i] @@ [id |-> i, sent |-> [j \in Servers |-> <<>>]]
+Begin(i) == server[i] @@ [id |-> i, sent |-> {}]
+
+Envelope(s, j, m) == m @@ [from |-> s.id, to |-> j, term |-> s.term]
 
 Send(s, receivers, m) ==
-  [s EXCEPT !.sent = TLCEval([j \in Servers |->
-     IF j \in receivers THEN Append(@[j], m @@ [term |-> s.term]) ELSE @[j]])]
+  [s EXCEPT !.sent = TLCEval(@ \union {Envelope(s, j, m) : j \in receivers})]
 
 Follower(leader) == [state |-> "follower", leader |-> leader]
 Leads(s) == s.role.state = "leader"
 HasLeader(s) == Leads(s) \/ (s.role.state = "follower" /\ s.role.leader # Nobody)
+OtherVoters(s) == Voting(Latest(s)) \ {s.id}
 
-Unknown(next) == [match |-> 0, next |-> next, probing |-> TRUE, inFlight |-> <<>>]
+(***************************************************************************)
+(* A leader's `progress` for a follower.  Its mode is "probe", "pipeline"  *)
+(* or "snapshot".  A pipeline has room for one message, and `inFlight` is  *)
+(* the last index of that message, or 0.                                   *)
+(***************************************************************************)
+Unknown(next) == [match |-> 0, next |-> next, mode |-> "probe", inFlight |-> 0]
+
+Leader(first) ==
+  [state |-> "leader", first |-> first, durable |-> 0, transfer |-> Nobody,
+   progress |-> [j \in Servers |-> Unknown(first)]]
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
-(*                               The leader                                *)
+(*                                The leader                               *)
 (*                                                                         *)
+(* It sends the entries from index `next` up to `last`, or the snapshot if *)
+(* those entries are compacted.                                            *)
+(***************************************************************************)
+Entries(s, next, last) ==
+  IF next <= Len(Compacted) THEN [type |-> "InstallSnapshot"]
+  ELSE [type |-> "AppendEntries", commit |-> s.commit,
+        index |-> next - 1, logTerm |-> TermAt(s.log, next - 1),
+        entries |-> SubSeq(s.log, next, last)]
+
+(***************************************************************************)
 (* It sends the entries that they lack to the servers in `probed`, and to  *)
-(* the `followers` whose logs are known to agree.  If `announces`, the     *)
+(* the `followers` whose pipelines have room.  If `announces`, the         *)
 (* followers that lack nothing receive the commit index.                   *)
 (***************************************************************************)
 Replicate(s, followers, probed, announces) ==
   LET last == Len(s.log)
       p(j) == s.role.progress[j]
-      isPiped(j) == j \in followers \ {s.id} /\ ~p(j).probing
-      isAhead(j) == isPiped(j) /\ p(j).next <= last
-      messages(j) ==
-        IF isAhead(j) \/ j \in probed \ {s.id}
-          THEN <<[type |-> "AppendEntries", term |-> s.term, commit |-> s.commit,
-                  index |-> p(j).next - 1, logTerm |-> TermAt(s.log, p(j).next - 1),
-                  entries |-> SubSeq(s.log, p(j).next, last)]>>
-        ELSE IF isPiped(j) /\ announces
-          THEN <<[type |-> "Commit", term |-> s.term, commit |-> s.commit,
-                  index |-> last, logTerm |-> TermAt(s.log, last)]>>
-        ELSE <<>>
+      piped == {j \in followers \ {s.id} : p(j).mode = "pipeline"}
+      ahead == {j \in piped : p(j).next <= last /\ p(j).inFlight = 0}
+      level == {j \in piped : p(j).next > last /\ announces}
+      commit == [type |-> "Commit", commit |-> s.commit,
+                 index |-> last, logTerm |-> TermAt(s.log, last)]
       progress(j) ==
-        IF isAhead(j)
-          THEN [p(j) EXCEPT !.next = last + 1,
-                            !.inFlight = Append(@, <<p(j).next, last>>)]
-          ELSE p(j)
-  IN  [s EXCEPT !.sent = TLCEval([j \in Servers |-> @[j] \o messages(j)]),
-                !.role.progress = TLCEval([j \in Servers |-> progress(j)])]
+        CASE j \in ahead -> [p(j) EXCEPT !.next = last + 1, !.inFlight = last]
+          [] j \in probed \ {s.id} /\ p(j).next <= Len(Compacted) ->
+               [p(j) EXCEPT !.mode = "snapshot"]
+          [] OTHER -> p(j)
+      sent == {Envelope(s, j, Entries(s, p(j).next, last)) :
+                 j \in ahead \union (probed \ {s.id})}
+  IN  [Send(s, level, commit) EXCEPT
+         !.sent = TLCEval(@ \union sent),
+         !.role.progress = TLCEval([j \in Servers |-> progress(j)])]
 
 Appended(s, val) == [s EXCEPT !.log = Append(@, [term |-> s.term, val |-> val])]
 
@@ -149,17 +183,29 @@ Commit(s) ==
       ELSE Replicate([s EXCEPT !.commit = Max(may)], Replicas(s), {}, TRUE)
 
 (***************************************************************************)
-(* Once a stage is committed, the leader begins the next.  If it is        *)
-(* removed, it resigns.                                                    *)
+(* A leader that is removed resigns, and tells the first voter that has    *)
+(* its whole log to campaign (thesis 4.2.2).                               *)
+(***************************************************************************)
+HasWholeLog(s, j) == s.role.progress[j].match = Len(s.log)
+
+Resign(s) ==
+  LET ready == {j \in Latest(s).voters : HasWholeLog(s, j)}
+      successor == IF ready = {} THEN {} ELSE {Min(ready)}
+  IN  [Send(s, successor, [type |-> "TimeoutNow"]) EXCEPT !.role = Follower(Nobody)]
+
+(***************************************************************************)
+(* Once a stage is committed, the leader begins the next, unless it is     *)
+(* transferring its leadership.                                            *)
 (***************************************************************************)
 Reconfigure(s) ==
   LET c == Latest(s)
       removed == c.used \ Replicas(s)
       t == [s EXCEPT !.role.progress = TLCEval([j \in Servers |->
               IF j \in removed THEN Unknown(s.role.first) ELSE @[j]])]
-      isCaughtUp(j) == s.role.progress[j].match >= Max({1, s.commit})
+      isCaughtUp(j) == s.role.progress[j].match >= s.commit
   IN  IF ~IsCommitted(s) THEN t
-      ELSE IF s.id \notin Members(c) THEN [s EXCEPT !.role = Follower(Nobody)]
+      ELSE IF s.id \notin Members(c) THEN Resign(s)
+      ELSE IF s.role.transfer # Nobody THEN t
       ELSE IF c.stage = "joint" THEN AppendConfiguration(t, Finished(c))
       ELSE IF c.stage = "catchingUp" /\ \A j \in Learners(c) \ {s.id} : isCaughtUp(j)
         THEN AppendConfiguration(t, Joint(c))
@@ -177,33 +223,71 @@ Settle(s) ==
                [t EXCEPT !.role.durable = Max({@ + 1, t.role.first})])))
         ELSE t
 
-CountVotes(s, votes) ==
-  LET first == Len(s.log) + 1
-      leader == [state |-> "leader", first |-> first, durable |-> 0,
-                 progress |-> [j \in Servers |-> Unknown(first)]]
-  IN  IF IsQuorum(votes, Latest(s))
-        THEN Replicate([Appended(s, NoOp) EXCEPT !.role = leader], {}, Replicas(s), FALSE)
-        ELSE [s EXCEPT !.role = [state |-> "candidate", votes |-> votes]]
-
 OnAppended(s, j, m) ==
   LET p == s.role.progress[j]
+      isPiped == p.mode = "pipeline"
       match == Max({p.match, m.match})
       t == Commit([s EXCEPT !.role.progress[j] =
-             [match |-> match, probing |-> FALSE,
-              next |-> IF p.probing THEN match + 1 ELSE Max({p.next, match + 1}),
-              inFlight |-> SelectSeq(p.inFlight, LAMBDA sent : sent[2] > m.match)]])
-  IN  Replicate(t, {j}, {}, p.probing /\ t.commit = s.commit)
+             [match |-> match, mode |-> "pipeline",
+              next |-> IF isPiped THEN Max({p.next, match + 1}) ELSE match + 1,
+              inFlight |-> IF p.inFlight > m.match THEN p.inFlight ELSE 0]])
+  IN  Replicate(t, {j}, {}, ~isPiped /\ t.commit = s.commit)
 
+(***************************************************************************)
+(* The target of a transfer is told to campaign once it has the whole log. *)
+(***************************************************************************)
+HandOver(s, j) ==
+  IF j = s.role.transfer /\ j \in OtherVoters(s) /\ HasWholeLog(s, j)
+    THEN Send(s, {j}, [type |-> "TimeoutNow"]) ELSE s
+
+(***************************************************************************)
+(* Two rules let a follower notice that its disk was rolled back.  The     *)
+(* leader resends one entry more than it must, and it reminds a follower   *)
+(* that rejects an entry which it has acknowledged.                        *)
+(***************************************************************************)
 OnNotAppended(s, j, m) ==
   LET p == s.role.progress[j]
-      isCurrent == IF p.probing THEN m.index = p.next - 1 ELSE m.index < p.next
-      same == {n \in DOMAIN s.log : s.log[n].term = m.conflict}
+      isCurrent == CASE p.mode = "probe" -> m.index = p.next - 1
+                     [] p.mode = "pipeline" -> m.index < p.next
+                     [] p.mode = "snapshot" -> FALSE
+      same == {n \in 2..Len(s.log) : s.log[n].term = m.conflict}
       hint == IF same # {} /\ Max(same) < m.index THEN Max(same) + 1 ELSE m.first
-      next == Max({p.match + 1, Min({hint, m.index})})
+      overlapping == IF hint > Len(Compacted) + 1 THEN hint - 1 ELSE hint
+      next == Max({p.match + 1, Min({overlapping, m.index})})
       probe == [Unknown(next) EXCEPT !.match = p.match]
-  IN  IF isCurrent /\ m.index > p.match
+  IN  IF m.index <= p.match
+        THEN Send(s, {j}, [type |-> "Reminder", index |-> p.match,
+                           logTerm |-> TermAt(s.log, p.match)])
+      ELSE IF isCurrent
         THEN Replicate([s EXCEPT !.role.progress[j] = probe], {}, {j}, FALSE)
-        ELSE s
+      ELSE s
+
+-----------------------------------------------------------------------------
+(***************************************************************************)
+(*                                Elections                                *)
+(*                                                                         *)
+(* A candidate asks the voters of its latest configuration.  At most one   *)
+(* server asks for pre-votes in a term, so no tie is ever broken.          *)
+(***************************************************************************)
+Ask(s, type) ==
+  Send(s, OtherVoters(s),
+       [type |-> type, index |-> Len(s.log), logTerm |-> TermAt(s.log, Len(s.log))])
+
+CountVotes(s, votes) ==
+  IF IsQuorum(votes, Latest(s))
+    THEN Replicate([Appended(s, NoOp) EXCEPT !.role = Leader(Len(s.log) + 1)],
+                   {}, Replicas(s), FALSE)
+    ELSE [s EXCEPT !.role = [state |-> "candidate", votes |-> votes]]
+
+BeginTerm(s, request) ==
+  CountVotes(Ask([s EXCEPT !.term = @ + 1, !.votedFor = s.id], request), {s.id})
+
+CountPreVotes(s, votes) ==
+  IF IsQuorum(votes, Latest(s))
+    THEN BeginTerm(s, "RequestVote")
+    ELSE [s EXCEPT !.role = [state |-> "preCandidate", votes |-> votes]]
+
+MayCampaign(s) == s.id \in Replicas(s)
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
@@ -214,7 +298,7 @@ OnNotAppended(s, j, m) ==
 (***************************************************************************)
 Reject(s, j, index) ==
   LET conflict == TermAt(s.log, index)
-      first == Min({n \in DOMAIN s.log : s.log[n].term = conflict} \union {Len(s.log) + 1})
+      first == Min({n \in 2..Len(s.log) : s.log[n].term = conflict} \union {Len(s.log) + 1})
   IN  Send(s, {j}, [type |-> "NotAppended", index |-> index,
                     conflict |-> conflict, first |-> first])
 
@@ -227,9 +311,14 @@ Accept(s, j, m) ==
   IN  IF m.type = "Commit" THEN t
       ELSE Send(t, {j}, [type |-> "Appended", match |-> last])
 
+Install(s, j) ==
+  LET t == IF s.log = <<>> THEN [s EXCEPT !.log = Compacted, !.commit = 1] ELSE s
+  IN  Send(t, {j}, [type |-> "Appended", match |-> t.commit])
+
 Follow(s, j, m) ==
   LET t == [s EXCEPT !.role = Follower(j)]
   IN  IF m.term < s.term THEN Send(s, {j}, [type |-> "StaleTerm"])
+      ELSE IF m.type = "InstallSnapshot" THEN Install(t, j)
       ELSE IF TermAt(s.log, m.index) = m.logTerm THEN Accept(t, j, m)
       ELSE Reject(t, j, m.index)
 
@@ -243,37 +332,51 @@ OnRequestVote(s, j, m) ==
   IN  Send([s EXCEPT !.votedFor = IF grants THEN j ELSE @], {j},
            [type |-> "Vote", granted |-> grants])
 
+OnRequestPreVote(s, j, m) ==
+  Send(s, {j}, [type |-> "PreVote",
+                granted |-> m.term = s.term /\ IsUpToDate(m.logTerm, m.index, s.log)])
+
 (***************************************************************************)
-(* A server that has a leader ignores the term of a candidate that is no   *)
-(* voter, because that may be a removed server (thesis 4.2.3).             *)
+(* A server that has a leader refuses a candidate and ignores its term,    *)
+(* because the candidate may be a removed server (thesis 4.2.3).  The      *)
+(* target of a transfer is an exception.                                   *)
 (***************************************************************************)
 Handle(s, j, m) ==
   LET t == IF m.term > s.term
              THEN [s EXCEPT !.term = m.term, !.votedFor = Nobody, !.role = Follower(Nobody)]
              ELSE s
       isResponse == m.term = t.term /\ Leads(t) /\ j \in Replicas(t)
-      isIgnored == HasLeader(s) /\ j \notin Voting(Latest(s))
-  IN  CASE m.type = "RequestVote" ->
-             IF isIgnored THEN Send(s, {j}, [type |-> "Vote", granted |-> FALSE])
-                          ELSE OnRequestVote(t, j, m)
-        [] m.type = "Vote" /\ m.granted /\ m.term = t.term /\ t.role.state = "candidate" ->
-             CountVotes(t, t.role.votes \union {j})
-        [] m.type \in {"AppendEntries", "Commit"} -> Follow(t, j, m)
-        [] m.type = "Appended" /\ isResponse -> OnAppended(t, j, m)
+      counts(state) == m.granted /\ m.term = t.term /\ t.role.state = state
+      refusal(type) == Send(s, {j}, [type |-> type, granted |-> FALSE])
+  IN  CASE m.type = "RequestPreVote" ->
+             IF HasLeader(s) THEN refusal("PreVote") ELSE OnRequestPreVote(t, j, m)
+        [] m.type = "RequestVote" ->
+             IF HasLeader(s) THEN refusal("Vote") ELSE OnRequestVote(t, j, m)
+        [] m.type = "RequestVoteInTransfer" -> OnRequestVote(t, j, m)
+        [] m.type = "PreVote" /\ counts("preCandidate") ->
+             CountPreVotes(t, t.role.votes \union {j})
+        [] m.type = "Vote" /\ counts("candidate") -> CountVotes(t, t.role.votes \union {j})
+        [] m.type = "TimeoutNow" /\ m.term = t.term /\ MayCampaign(t) ->
+             BeginTerm(t, "RequestVoteInTransfer")
+        [] m.type \in {"AppendEntries", "Commit", "InstallSnapshot"} -> Follow(t, j, m)
+        [] m.type = "Appended" /\ isResponse -> HandOver(OnAppended(t, j, m), j)
         [] m.type = "NotAppended" /\ isResponse -> OnNotAppended(t, j, m)
         [] OTHER -> t
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
-(*                                Actions                                  *)
+(*                                 Actions                                 *)
 (*                                                                         *)
-(* A link holds one copy of each message, and only the newest LinkMax.     *)
+(* The scenario bounds the terms.  Only the owner of term 2 asks for       *)
+(* pre-votes.  A transfer or a sole voter begins a term without them, and  *)
+(* may exceed the last term that has an owner by a few terms.              *)
 (***************************************************************************)
-RECURSIVE Enqueue(_, _)
-Enqueue(link, sent) ==
-  IF sent = <<>> THEN SubSeq(link, Max({Len(link), LinkMax}) - LinkMax + 1, Len(link))
-  ELSE Enqueue(IF Head(sent) \in Range(link) THEN link ELSE Append(link, Head(sent)),
-               Tail(sent))
+LastOwned == IF SecondOwner = Nobody THEN 1 ELSE 2
+
+IsWithinBound(s) ==
+  CASE s.role.state = "follower" -> TRUE
+    [] s.role.state = "preCandidate" -> s.term = 1 /\ s.id = SecondOwner
+    [] OTHER -> s.term <= LastOwned + Cardinality(FirstVoters \union {s.id})
 
 Lowest(S) ==
   {e \in S : \A f \in S : f.index = e.index /\ f.term = e.term => e.by <= f.by}
@@ -281,94 +384,140 @@ Lowest(S) ==
 (***************************************************************************)
 (* Completes a step.  The quantifier makes TLC evaluate it once.           *)
 (***************************************************************************)
-Complete(step, remaining) ==
+Complete(step) ==
   \E s \in {Settle(TLCEval(step))} :
+    /\ IsWithinBound(s)
     /\ server' = [server EXCEPT ![s.id] = [field \in DOMAIN @ |-> s[field]]]
-    /\ links' = [remaining EXCEPT ![s.id] = [j \in Servers |-> Enqueue(@[j], s.sent[j])]]
-    /\ elected' = IF Leads(s) THEN [elected EXCEPT ![s.term] = @ \union {s.id}] ELSE elected
+    /\ messages' = messages \union s.sent
+    /\ elected' = elected \union
+         IF Leads(s) THEN {[term |-> s.term, server |-> s.id]} ELSE {}
     /\ committed' = Lowest(committed \union
          {[index |-> n, term |-> s.log[n].term, by |-> s.term] :
             n \in (server[s.id].commit + 1)..s.commit})
-    /\ UNCHANGED <<up, crashes>>
+    /\ UNCHANGED up
 
 (***************************************************************************)
-(* The leader accepts a change if its latest configuration is committed.   *)
-(* While learners catch up, it accepts only a cancellation.  A change      *)
-(* without learners begins with the joint configuration.                   *)
+(* A message's name in Arrivals, such as "Vote 2: 1 to 3" for one of term  *)
+(* 2.  Requests may always arrive.                                         *)
 (***************************************************************************)
-Change(i, goal) ==
-  LET c == Latest(server[i])
-      begins == /\ c.stage = "stable" /\ goal \notin {{}, c.voters}
-                /\ (goal \ c.voters) \cap c.used = {}
-      cancels == c.stage = "catchingUp" /\ goal = c.voters
-      change == [c EXCEPT !.stage = IF cancels THEN "stable" ELSE "catchingUp",
-                          !.next = goal, !.used = @ \union goal]
-      entry == IF begins /\ Learners(change) = {} THEN Joint(change) ELSE change
-  IN  /\ Leads(server[i]) /\ IsCommitted(server[i])
-      /\ \A earlier \in accepted : earlier.next # goal
-      /\ begins \/ cancels
-      /\ accepted' = accepted \union {change}
-      /\ Complete(AppendConfiguration(Begin(i), entry), links)
+Label(m) ==
+  m.type \o " " \o ToString(m.term) \o ": "
+    \o ToString(m.from) \o " to " \o ToString(m.to)
 
-MayCampaign(i) == i \in Replicas(server[i])
+MayArrive(m) ==
+  IF m.from = Operator THEN TRUE
+  ELSE m.type \notin Undelivered /\ (Arrivals # {} => Label(m) \in Arrivals)
+
+Deliverable == {m \in messages : m.to \in up /\ MayArrive(m)}
+
+TakesRequests(s) == Leads(s) /\ s.role.transfer = Nobody
+
+(***************************************************************************)
+(* The leader accepts a change that begins at its latest configuration, if *)
+(* that is stable and committed.  A removed server never returns.  A       *)
+(* change without learners begins with the joint configuration.            *)
+(***************************************************************************)
+Change(m) ==
+  LET s == Begin(m.to)
+      c == Latest(s)
+      entry == IF Learners(m.change) = {} THEN Joint(m.change) ELSE m.change
+  IN  /\ m.type = "Change" /\ TakesRequests(s)
+      /\ c.stage = "stable" /\ IsCommitted(s)
+      /\ m.change = Begun(c, m.change.next)
+      /\ Learners(m.change) \cap c.used = {}
+      /\ Complete(AppendConfiguration(s, entry))
+
+(***************************************************************************)
+(* A transfer begins with heartbeats, whose responses show whether the     *)
+(* target has the whole log.  The scenario allows it only in term 1.       *)
+(***************************************************************************)
+Transfer(m) ==
+  LET s == Begin(m.to)
+      p(j) == s.role.progress[j]
+      heartbeats == {Envelope(s, j, Entries(s, p(j).next, p(j).next - 1)) :
+                       j \in {k \in Replicas(s) \ {s.id} : p(k).mode # "snapshot"}}
+  IN  /\ m.type = "Transfer" /\ TakesRequests(s) /\ s.term = 1
+      /\ m.target \in OtherVoters(s)
+      /\ Complete([s EXCEPT !.role.transfer = m.target, !.sent = heartbeats])
 
 Campaign(i) ==
-  LET s == [Begin(i) EXCEPT !.term = @ + 1, !.votedFor = i]
-      request == [type |-> "RequestVote", index |-> Len(s.log),
-                  logTerm |-> TermAt(s.log, Len(s.log))]
-  IN  /\ i \in up /\ ~Leads(server[i]) /\ MayCampaign(i) /\ server[i].term < TermsMax
-      /\ Complete(CountVotes(Send(s, Voting(Latest(s)) \ {i}, request), {i}), links)
-      /\ UNCHANGED accepted
+  LET s == Begin(i)
+  IN  /\ ~Leads(s) /\ MayCampaign(s)
+      /\ Complete(CountPreVotes(Ask(s, "RequestPreVote"), {i}))
 
 (***************************************************************************)
-(* The election timeout of a server that may not campaign.                 *)
+(* A follower forgets its leader after the minimum election timeout.  The  *)
+(* scenario lets that timer fire only if a later term has an owner.  A     *)
+(* server that may not campaign also forgets its leader when its election  *)
+(* timer fires.                                                            *)
 (***************************************************************************)
 ForgetLeader(i) ==
-  /\ ~Leads(server[i]) /\ HasLeader(server[i]) /\ ~MayCampaign(i)
-  /\ server' = [server EXCEPT ![i].role = Follower(Nobody)]
-  /\ UNCHANGED <<up, links, accepted, elected, committed, crashes>>
+  LET s == Begin(i)
+  IN  /\ ~Leads(s)
+      /\ (HasLeader(s) /\ s.term < LastOwned) \/ ~MayCampaign(s)
+      /\ Complete([s EXCEPT !.role = Follower(Nobody)])
 
-Receive(i, j) ==
-  /\ i \in up /\ links[j][i] # <<>>
-  /\ Complete(Handle(Begin(i), j, Head(links[j][i])), [links EXCEPT ![j][i] = Tail(@)])
-  /\ UNCHANGED accepted
+Receive(m) == m.from \in Servers /\ Complete(Handle(Begin(m.to), m.from, m))
 
 (***************************************************************************)
-(* A crash loses the commit index, the role, and any number of the last    *)
-(* messages on each of the server's links.                                 *)
+(* A crash loses the role, and the commit index beyond the snapshot.  No   *)
+(* instance has enough voters for two servers to be down at once.          *)
 (***************************************************************************)
 Crash(i) ==
-  /\ up = Servers /\ crashes < CrashesMax
+  /\ up = Servers
   /\ up' = up \ {i}
-  /\ crashes' = crashes + 1
-  /\ server' = [server EXCEPT ![i].commit = 0, ![i].role = Follower(Nobody)]
-  /\ \E kept \in [Servers -> 0..LinkMax] :
-       /\ \A j \in Servers : kept[j] <= Len(links[i][j])
-       /\ links' = [links EXCEPT ![i] = [j \in Servers |-> SubSeq(@[j], 1, kept[j])]]
-  /\ UNCHANGED <<accepted, elected, committed>>
+  /\ server' = [server EXCEPT ![i].commit = Min({@, Len(Compacted)}),
+                              ![i].role = Follower(Nobody)]
+  /\ UNCHANGED <<messages, elected, committed>>
 
 Recover(i) ==
   /\ i \notin up
   /\ up' = up \union {i}
-  /\ UNCHANGED <<server, links, accepted, elected, committed, crashes>>
+  /\ UNCHANGED <<server, messages, elected, committed>>
+
+Drop(m) ==
+  /\ Losses
+  /\ messages' = messages \ {m}
+  /\ UNCHANGED <<server, up, elected, committed>>
+
+FirstLeader ==
+  LET level == [match |-> 1, next |-> 2, mode |-> "pipeline", inFlight |-> 0]
+  IN  [Leader(1) EXCEPT
+         !.durable = 1,
+         !.progress = [j \in Servers |-> IF j \in FirstVoters \ {1} THEN level ELSE @[j]]]
+
+Requests ==
+  LET request(receivers, m) == {m @@ [from |-> Operator, to |-> i] : i \in receivers}
+      first == Begun(First, NextVoters)
+      second == Begun(Finished(first), ThenVoters)
+  IN  UNION {
+        request(IF NextVoters = {} THEN {} ELSE {1}, [type |-> "Change", change |-> first]),
+        request(IF ThenVoters = {} THEN {} ELSE NextVoters,
+                [type |-> "Change", change |-> second]),
+        request(IF TransferTo = Nobody THEN {} ELSE {1},
+                [type |-> "Transfer", target |-> TransferTo])}
 
 Init ==
-  /\ server = [i \in Servers |-> [term |-> 0, votedFor |-> Nobody, log |-> <<>>,
-                                  commit |-> 0, role |-> Follower(Nobody)]]
+  /\ server = [i \in Servers |->
+       IF i \in FirstVoters
+         THEN [term |-> 1, votedFor |-> 1, log |-> Compacted, commit |-> 1,
+               role |-> IF i = 1 THEN FirstLeader ELSE Follower(1)]
+         ELSE [term |-> 0, votedFor |-> Nobody, log |-> <<>>, commit |-> 0,
+               role |-> Follower(Nobody)]]
   /\ up = Servers
-  /\ links = [i \in Servers |-> [j \in Servers |-> <<>>]]
-  /\ accepted = {}
-  /\ elected = [t \in 1..TermsMax |-> {}]
+  /\ messages = Requests
+  /\ elected = {[term |-> 1, server |-> 1]}
   /\ committed = {}
-  /\ crashes = 0
 
 Next ==
-  \/ \E i \in Servers : \E goal \in Goals : Change(i, goal)
-  \/ \E i \in Servers : Campaign(i)
-  \/ \E i \in Servers : ForgetLeader(i)
-  \/ \E i, j \in Servers : Receive(i, j)
-  \/ \E i \in Servers : Crash(i)
+  \/ \E m \in Deliverable : Change(m)
+  \/ \E m \in Deliverable : Transfer(m)
+  \/ \E i \in up : Campaign(i)
+  \/ \E i \in up : ForgetLeader(i)
+  \/ \E m \in Deliverable : Receive(m)
+  \/ \E i \in MayCrash : Crash(i)
   \/ \E i \in Servers : Recover(i)
+  \/ \E m \in messages : Drop(m)
 
 Spec == Init /\ [][Next]_vars
 
@@ -376,7 +525,7 @@ Spec == Init /\ [][Next]_vars
 (***************************************************************************)
 (*                           Safety (Figure 3)                             *)
 (***************************************************************************)
-ElectionSafety == \A t \in DOMAIN elected : Cardinality(elected[t]) <= 1
+ElectionSafety == \A e, f \in elected : e.term = f.term => e = f
 
 LogMatching ==
   \A i, j \in Servers :

@@ -1,6 +1,6 @@
 ------------------------------- MODULE Paxos -------------------------------
 (***************************************************************************)
-(* Paxos for one decree, and the networks and disks that it stands on.     *)
+(* Single-decree Paxos, in the environment of its actor model.             *)
 (*                                                                         *)
 (* Lamport: Paxos Made Simple, 2001, is the protocol, with its names of    *)
 (* roles and phases; The Part-Time Parliament, 1998, its origin, with what *)
@@ -9,19 +9,12 @@
 (* nothing that its writer says after it may be heard before it is         *)
 (* durable.                                                                *)
 (*                                                                         *)
-(* The spec keeps the spent messages that the model removes. With the view *)
-(* WithoutSpent, TLC merges states that differ only in those messages. TLC *)
-(* keeps an arbitrary state of each class, so the tests then compare state *)
-(* counts but not transitions.                                             *)
-(*                                                                         *)
-(* The refinement mapping derives the chosen values from the messages in   *)
-(* the network. Instances that remove messages therefore violate the       *)
-(* refinement, which is an artefact of the mapping.                        *)
-(*                                                                         *)
-(* Duplication masks a lost message, so only instances without duplication *)
-(* show that learners must request the decision.                           *)
+(* Until the system stabilises, the network is a set: a message may arrive *)
+(* any number of times, in any order, or never.  Processes restart any     *)
+(* number of times, and timers fire at any moment.  Spec describes that    *)
+(* phase, and FairSpec adds the stable phase.                              *)
 (***************************************************************************)
-EXTENDS Naturals, Sequences, FiniteSets
+EXTENDS Naturals, Sequences, FiniteSets, TLC
 
 CONSTANTS
   Proposers,    \* The proposers.  Processes are numbered from 0: first these,
@@ -29,18 +22,18 @@ CONSTANTS
   Learners,     \* then the learners.
   Quorum1,      \* How many acceptors have to promise.
   Quorum2,      \* How many acceptors have to accept.
-  BallotsMax,   \* How many ballots there are: nobody campaigns beyond.
-  Inquiries,    \* Whether learners ask.
-  Duplicates,   \* Whether receiving a message leaves it where it is, to be
-                \* received again.
-  Buffered,     \* Whether records become durable in steps of their own.
-  PendingMax,   \* With so many pending records, a process takes no input.
-  CrashesMax,   \* How many crashes there may be.
-  DownMax,      \* How many processes may be down at once.
-  Recovery,     \* Whether a process that is down may come up again.
-  DropsMax      \* How many messages may be lost for ever.
+  BallotsMax,   \* The highest ballot before stabilisation.
+  Inquiries,    \* Whether learners ask before stabilisation.
+  LostWrites,   \* "all" if records become durable in steps of their own, or
+                \* "none".  With "lazy", Paxos loses no write.
+  MayCrash,     \* The processes that may crash.
+  Losses,       \* Whether a step may remove a message from the network.
+  \* Two constants keep instances small.  They apply before stabilisation.
+  Undelivered,  \* The types of the messages that never arrive.
+  Arrivals      \* If it is not empty, the only messages that arrive.
 
 Processes == Proposers \union Acceptors \union Learners
+Client == Cardinality(Processes)
 
 ASSUME
   LET P == Cardinality(Proposers)
@@ -52,18 +45,19 @@ ASSUME
       \* A quorum that promises and one that accepts have somebody in common.
       /\ {Quorum1, Quorum2} \subseteq 1..A /\ Quorum1 + Quorum2 > A
       /\ P > 0 /\ BallotsMax \in Nat /\ BallotsMax >= P
-      /\ {Inquiries, Duplicates, Buffered, Recovery} \subseteq BOOLEAN
-      /\ PendingMax \in Nat \ {0}
-      /\ {CrashesMax, DownMax, DropsMax} \subseteq Nat
+      /\ {Inquiries, Losses} \subseteq BOOLEAN
+      /\ LostWrites \in {"none", "lazy", "all"}
+      /\ MayCrash \subseteq Processes
 
 HavePromised(S) == Cardinality(S) >= Quorum1
 HaveAccepted(S) == Cardinality(S) >= Quorum2
 
 (***************************************************************************)
 (* Ballots are numbers, and each has one owner.  A proposer's next ballot  *)
-(* is its lowest above those that it knows of.                             *)
+(* is its lowest above those that it knows of.  No bound applies after     *)
+(* stabilisation, and TypeOK checks that three more rounds are enough.     *)
 (***************************************************************************)
-Ballots == 1..BallotsMax
+Ballots == 1..(BallotsMax + 3 * Cardinality(Proposers))
 NoBallot == 0       \* It is below all others.
 
 Owner(b) == (b - 1) % Cardinality(Proposers)
@@ -71,6 +65,13 @@ NextBallot(p, above) ==
   CHOOSE b \in (above + 1)..(above + Cardinality(Proposers)) : Owner(b) = p
 
 Max(b, c) == IF b > c THEN b ELSE c
+
+(***************************************************************************)
+(* How many acceptors both phases can do without, and how many processes   *)
+(* may be down at once.                                                    *)
+(***************************************************************************)
+Spare == Cardinality(Acceptors) - Max(Quorum1, Quorum2)
+DownMax == Max(1, Spare + Cardinality(Proposers) - 1)
 
 (***************************************************************************)
 (* What each proposer proposes.  Values fall while ballots rise: were the  *)
@@ -89,6 +90,7 @@ NoVote == [bal |-> NoBallot, val |-> NoValue]
 (***************************************************************************)
 (* What processes send each other.                                         *)
 (*                                                                         *)
+(* Propose   The client gives a proposer its value.                        *)
 (* Prepare   A proposer asks for a promise (1a) to accept nothing below    *)
 (*           its ballot.                                                   *)
 (* Promise   An acceptor promises (1b), and reports its last vote.         *)
@@ -98,7 +100,12 @@ NoVote == [bal |-> NoBallot, val |-> NoValue]
 (* Decision  A value is chosen.                                            *)
 (* Inquire   A learner asks.                                               *)
 (***************************************************************************)
+Requests == {[type |-> "Propose", from |-> Client, to |-> p, val |-> Proposal(p)] :
+               p \in Proposers}
+
 Message ==
+       Requests
+  \union
        {m \in [type : {"Prepare"}, from : Proposers, to : Acceptors,
                bal : Ballots] : m.from = Owner(m.bal)}
   \union
@@ -161,21 +168,19 @@ VARIABLES
                \* not durable, oldest first, each with what waits to be said
                \* until it is.
 
-  messages,    \* The messages in flight; no two of them are the same.
+  messages,    \* The messages in flight.
 
-  told,        \* told[p]: what p has told the application to be chosen.
-               \* Crashes do not erase it.
+  told,        \* The values that processes have reported as chosen.  Crashes
+               \* do not erase them.
 
-  crashes,     \* How many crashes there were.
-  drops        \* How many messages were lost for ever.
+  stable       \* Whether the system has stabilised.
 
 proposerVariables == <<lastTried, progress>>
 acceptorVariables == <<maxBal, maxVBal, maxVal>>
 learnerVariables == <<votes, outcome>>
 knowledge == <<proposerVariables, acceptorVariables, learnerVariables>>
 diskVariables == <<disk, pending>>
-faults == <<crashes, drops>>
-vars == <<up, knowledge, diskVariables, messages, told, faults>>
+vars == <<up, knowledge, diskVariables, messages, told, stable>>
 
 (***************************************************************************)
 (* How far a proposer has come.                                            *)
@@ -246,52 +251,62 @@ ApplyAll(held, queue) ==
 Hear(said, received) ==
   LET outputs == {s \in Range(said) : s.type = "Output"}
   IN  /\ messages' = (messages \ received) \union (Range(said) \ outputs)
-      /\ told' = [p \in DOMAIN told |->
-           told[p] \union {s.val : s \in {o \in outputs : o.from = p}}]
+      /\ told' = told \union {o.val : o \in outputs}
 
 (***************************************************************************)
 (* A step of a process receives at most one message, writes records and    *)
-(* then says things: it sends messages and tells the application.          *)
+(* then says things: it sends messages and tells the application.  A       *)
+(* message stays in flight until the system is stable.                     *)
 (*                                                                         *)
 (* Durable before told: while a record is pending, whatever its process    *)
-(* says waits for the last one, behind what waits there already.  What     *)
-(* waits already need not wait twice: if messages are received again, it   *)
-(* may wait for any record; else for the last, for what is said before it  *)
-(* may be received before it.  A disk that does not buffer has every       *)
-(* record durable at the end of the step that wrote it.                    *)
+(* says waits for the last one, unless it waits already.  If no write is   *)
+(* lost, every record is durable at the end of the step that wrote it.     *)
 (***************************************************************************)
 WriteAndSay(p, input, written, said) ==
   LET entries == Map(LAMBDA r : [record |-> r, waiting |-> <<>>], written)
       queue == pending[p] \o entries
       last == Len(queue)
-      waiting == UNION {Range(queue[i].waiting) :
-                          i \in IF Duplicates THEN 1..last ELSE {last}}
+      waiting == UNION {Range(queue[i].waiting) : i \in 1..last}
       new == SelectSeq(said, LAMBDA s : s \notin waiting)
-      received == IF Duplicates THEN {} ELSE input
-  IN  CASE ~Buffered ->
-             /\ disk' = [disk EXCEPT ![p] = ApplyAll(@, entries)]
-             /\ Hear(said, received)
-             /\ UNCHANGED pending
-        [] Buffered /\ queue = <<>> ->
-             /\ Hear(said, received)
-             /\ UNCHANGED diskVariables
-        [] Buffered /\ queue # <<>> ->
-             /\ pending' = [pending EXCEPT ![p] =
+      received == IF stable THEN input ELSE {}
+  IN  IF LostWrites = "all" /\ queue # <<>>
+        THEN /\ pending' = [pending EXCEPT ![p] =
                   [queue EXCEPT ![last].waiting = @ \o new]]
              /\ messages' = messages \ received
              /\ UNCHANGED <<disk, told>>
-
-TakesInput(p) == p \in up /\ Len(pending[p]) < PendingMax
-
-Receives(m, type) == m.type = type /\ TakesInput(m.to)
+        ELSE /\ disk' = [disk EXCEPT ![p] = ApplyAll(@, entries)]
+             /\ Hear(said, received)
+             /\ UNCHANGED pending
 
 React(m, written, said) ==
   /\ WriteAndSay(m.to, {m}, written, said)
-  /\ UNCHANGED <<up, faults>>
+  /\ UNCHANGED <<up, stable>>
 
 Act(p, written, said) ==
   /\ WriteAndSay(p, {}, written, said)
-  /\ UNCHANGED <<up, faults>>
+  /\ UNCHANGED <<up, stable>>
+
+(***************************************************************************)
+(* A message's name in Arrivals, such as "Accept 2: 1 to 3" for one of     *)
+(* ballot 2.  Requests may always arrive.                                  *)
+(***************************************************************************)
+Label(m) ==
+  m.type \o " " \o ToString(IF "bal" \in DOMAIN m THEN m.bal ELSE NoBallot) \o ": "
+    \o ToString(m.from) \o " to " \o ToString(m.to)
+
+MayArrive(m) ==
+  IF m.from = Client THEN TRUE
+  ELSE m.type \notin Undelivered /\ (Arrivals # {} => Label(m) \in Arrivals)
+
+Deliverable == {m \in messages : m.to \in up /\ (stable \/ MayArrive(m))}
+
+(***************************************************************************)
+(* After stabilisation, a timer fires only while no message can arrive and *)
+(* no record is pending.                                                   *)
+(***************************************************************************)
+TimesOut(p) ==
+  /\ p \in up
+  /\ stable => Deliverable = {} /\ \A q \in Processes : pending[q] = <<>>
 
 -----------------------------------------------------------------------------
 Prepare(p, a, b) == [type |-> "Prepare", from |-> p, to |-> a, bal |-> b]
@@ -316,31 +331,34 @@ Tell(p, v) == [type |-> "Output", from |-> p, val |-> v]
 (* Phase 1a.  The ballot is on disk before anyone hears of it, so that a   *)
 (* restart takes a higher one.                                             *)
 (***************************************************************************)
-Phase1a(p, b) ==
+Phase1a(p, input, b) ==
+  /\ stable \/ b <= BallotsMax
   /\ lastTried' = [lastTried EXCEPT ![p] = b]
   /\ progress' = [progress EXCEPT ![p] = Trying]
-  /\ Act(p, <<[type |-> "Campaign", bal |-> b]>>,
-         Map(LAMBDA a : Prepare(p, a, b), InOrder(Acceptors)))
-  /\ UNCHANGED <<acceptorVariables, learnerVariables>>
+  /\ WriteAndSay(p, input, <<[type |-> "Campaign", bal |-> b]>>,
+                 Map(LAMBDA a : Prepare(p, a, b), InOrder(Acceptors)))
+  /\ UNCHANGED <<up, stable, acceptorVariables, learnerVariables>>
 
 (***************************************************************************)
-(* The application wants a value chosen.  To ask once more changes         *)
-(* nothing, unless the proposer has forgotten.                             *)
+(* The client wants a value chosen.  A proposer that knows the outcome     *)
+(* reports it again, and one that has the value already ignores it.        *)
 (***************************************************************************)
-Propose(p) ==
-  /\ TakesInput(p)
-  /\ lastTried[p] = NoBallot /\ outcome[p] = NoValue
-  /\ Phase1a(p, NextBallot(p, NoBallot))
+Propose(m) ==
+  LET p == m.to
+  IN  /\ m.type = "Propose"
+      /\ IF lastTried[p] = NoBallot /\ outcome[p] = NoValue
+           THEN Phase1a(p, {m}, NextBallot(p, NoBallot))
+           ELSE /\ React(m, <<>>, IF outcome[p] = NoValue
+                                    THEN <<>> ELSE <<Tell(p, outcome[p])>>)
+                /\ UNCHANGED knowledge
 
 (***************************************************************************)
-(* Whoever was rejected, or has come up again, tries again.                *)
+(* A proposer that was rejected, or has restarted, tries again.            *)
 (***************************************************************************)
 Campaign(p) ==
-  LET next == NextBallot(p, Max(lastTried[p], progress[p].heard))
-  IN  /\ TakesInput(p)
-      /\ progress[p].status = "waiting"
-      /\ next <= BallotsMax
-      /\ Phase1a(p, next)
+  /\ progress[p].status = "waiting"
+  /\ TimesOut(p)
+  /\ Phase1a(p, {}, NextBallot(p, Max(lastTried[p], progress[p].heard)))
 
 AcceptFromAll(p, b, v) ==
   Map(LAMBDA a : Accept(p, a, b, v), InOrder(Acceptors))
@@ -361,7 +379,7 @@ CountPromise(m) ==
       promises == k.promises \union {m.from}
       adopted == IF m.vote.bal > k.adopted.bal THEN m.vote ELSE k.adopted
       decree == IF adopted = NoVote THEN Proposal(p) ELSE adopted.val
-  IN  /\ Receives(m, "Promise")
+  IN  /\ m.type = "Promise"
       /\ CASE ~counts ->
                 /\ React(m, <<>>, <<>>)
                 /\ UNCHANGED progress
@@ -382,7 +400,7 @@ GiveUp(m) ==
   LET p == m.to
       counts == /\ m.bal = lastTried[p]
                 /\ progress[p].status \in {"trying", "polling"}
-  IN  /\ Receives(m, "Rejected")
+  IN  /\ m.type = "Rejected"
       /\ React(m, <<>>, <<>>)
       /\ progress' = IF counts
                        THEN [progress EXCEPT ![p] = Waiting(m.promised)]
@@ -395,7 +413,7 @@ GiveUp(m) ==
 Resend(p) ==
   LET k == progress[p]
       b == lastTried[p]
-  IN  /\ TakesInput(p)
+  IN  /\ TimesOut(p)
       /\ \/ /\ k.status = "trying"
             /\ Act(p, <<>>, Map(LAMBDA a : Prepare(p, a, b),
                                 InOrder(Acceptors \ k.promises)))
@@ -417,7 +435,7 @@ LastVote(a) == [bal |-> maxVBal[a], val |-> maxVal[a]]
 Phase1b(m) ==
   LET a == m.to
       isNew == m.bal > maxBal[a]
-  IN  /\ Receives(m, "Prepare")
+  IN  /\ m.type = "Prepare"
       /\ maxBal' = [maxBal EXCEPT ![a] = Max(@, m.bal)]
       /\ React(m,
            IF isNew THEN <<[type |-> "Promised", bal |-> m.bal]>> ELSE <<>>,
@@ -436,7 +454,7 @@ Phase2b(m) ==
       accepts == m.bal >= maxBal[a]
       isNew == accepts /\ vote # LastVote(a)
       record == [type |-> "Accepted", bal |-> m.bal, val |-> m.val]
-  IN  /\ Receives(m, "Accept")
+  IN  /\ m.type = "Accept"
       /\ maxBal' = [maxBal EXCEPT ![a] = Max(@, m.bal)]
       /\ maxVBal' = [maxVBal EXCEPT ![a] = IF accepts THEN m.bal ELSE @]
       /\ maxVal' = [maxVal EXCEPT ![a] = IF accepts THEN m.val ELSE @]
@@ -469,7 +487,7 @@ CountVote(m) ==
   LET l == m.to
       next == [votes[l] EXCEPT ![m.from] = [bal |-> m.bal, val |-> m.val]]
       same == {a \in Acceptors : next[a] = next[m.from]}
-  IN  /\ Receives(m, "Accepted")
+  IN  /\ m.type = "Accepted"
       /\ CASE outcome[l] # NoValue ->
                 /\ React(m, <<>>, <<Decision(l, Owner(m.bal), outcome[l])>>)
                 /\ UNCHANGED learnerVariables
@@ -491,7 +509,7 @@ CountVote(m) ==
 (***************************************************************************)
 Learn(m) ==
   LET p == m.to
-  IN  /\ Receives(m, "Decision")
+  IN  /\ m.type = "Decision"
       /\ IF outcome[p] # NoValue
            THEN /\ React(m, <<>>, <<>>)
                 /\ UNCHANGED <<progress, learnerVariables>>
@@ -506,8 +524,8 @@ Learn(m) ==
 (* A learner has heard nothing, or a crash has lost it: it asks everybody. *)
 (***************************************************************************)
 Inquire(l) ==
-  /\ Inquiries
-  /\ TakesInput(l)
+  /\ Inquiries \/ stable
+  /\ TimesOut(l)
   /\ outcome[l] = NoValue
   /\ Act(l, <<>>, Map(LAMBDA p : Inquiry(l, p), InOrder(Processes \ {l})))
   /\ UNCHANGED knowledge
@@ -518,7 +536,7 @@ Inquire(l) ==
 Answer(m) ==
   LET p == m.to
       l == m.from
-  IN  /\ Receives(m, "Inquire")
+  IN  /\ m.type = "Inquire"
       /\ React(m, <<>>,
            CASE p \in Acceptors ->
                   IF LastVote(p) = NoVote
@@ -542,7 +560,7 @@ Flush(p) ==
   /\ disk' = [disk EXCEPT ![p] = Apply(@, Head(pending[p]).record)]
   /\ pending' = [pending EXCEPT ![p] = Tail(@)]
   /\ Hear(Head(pending[p]).waiting, {})
-  /\ UNCHANGED <<up, knowledge, faults>>
+  /\ UNCHANGED <<up, knowledge, stable>>
 
 (***************************************************************************)
 (* What a process knows that finds this on its disk.  A learner finds      *)
@@ -559,42 +577,33 @@ Knows(p, held) ==
   /\ outcome' = With(outcome, p, NoValue)
 
 (***************************************************************************)
-(* A crash leaves the disk, and what others have heard.  It may cut short  *)
-(* what its process has just sent: any part of what is in flight goes with *)
-(* it.  Where messages are received again and again, none has to be        *)
-(* received.                                                               *)
+(* A crash leaves the disk, and the messages that the process has sent.    *)
 (***************************************************************************)
 Crash(p) ==
-  /\ p \in up
-  /\ crashes < CrashesMax
+  /\ p \in up /\ ~stable
   /\ Cardinality(Processes \ up) < DownMax
   /\ up' = up \ {p}
-  /\ crashes' = crashes + 1
   /\ Knows(p, EmptyDisk)
   /\ pending' = [pending EXCEPT ![p] = <<>>]
-  /\ \E lost \in SUBSET {m \in messages : m.from = p /\ ~Duplicates} :
-       messages' = messages \ lost
-  /\ UNCHANGED <<disk, told, drops>>
+  /\ UNCHANGED <<disk, messages, told, stable>>
 
 (***************************************************************************)
 (* A process comes up again with its disk.  A proposer does not go on with *)
 (* its ballot: it has lost who has promised, and what it asked to accept.  *)
 (***************************************************************************)
 Recover(p) ==
-  /\ Recovery /\ p \notin up
+  /\ p \notin up /\ ~stable
   /\ up' = up \union {p}
   /\ Knows(p, disk[p])
-  /\ UNCHANGED <<diskVariables, messages, told, faults>>
+  /\ UNCHANGED <<diskVariables, messages, told, stable>>
 
 (***************************************************************************)
-(* A message is lost for ever, unless it is sent again.  Without this, a   *)
-(* message could always still come, and under fair delivery it would.      *)
+(* A message is lost, and cannot arrive unless it is sent again.           *)
 (***************************************************************************)
 Drop(m) ==
-  /\ drops < DropsMax
+  /\ Losses /\ ~stable
   /\ messages' = messages \ {m}
-  /\ drops' = drops + 1
-  /\ UNCHANGED <<up, knowledge, diskVariables, told, crashes>>
+  /\ UNCHANGED <<up, knowledge, diskVariables, told, stable>>
 
 -----------------------------------------------------------------------------
 Init ==
@@ -608,25 +617,24 @@ Init ==
   /\ outcome = [p \in Proposers \union Learners |-> NoValue]
   /\ disk = [p \in Processes |-> EmptyDisk]
   /\ pending = [p \in Processes |-> <<>>]
-  /\ messages = {}
-  /\ told = [p \in Proposers \union Learners |-> {}]
-  /\ crashes = 0
-  /\ drops = 0
+  /\ messages = Requests
+  /\ told = {}
+  /\ stable = FALSE
 
 Next ==
-  \/ \E p \in Proposers : Propose(p)
+  \/ \E m \in Deliverable : Propose(m)
   \/ \E p \in Proposers : Campaign(p)
-  \/ \E m \in messages : CountPromise(m)
-  \/ \E m \in messages : GiveUp(m)
+  \/ \E m \in Deliverable : CountPromise(m)
+  \/ \E m \in Deliverable : GiveUp(m)
   \/ \E p \in Proposers : Resend(p)
-  \/ \E m \in messages : Phase1b(m)
-  \/ \E m \in messages : Phase2b(m)
-  \/ \E m \in messages : CountVote(m)
-  \/ \E m \in messages : Learn(m)
+  \/ \E m \in Deliverable : Phase1b(m)
+  \/ \E m \in Deliverable : Phase2b(m)
+  \/ \E m \in Deliverable : CountVote(m)
+  \/ \E m \in Deliverable : Learn(m)
   \/ \E l \in Learners : Inquire(l)
-  \/ \E m \in messages : Answer(m)
+  \/ \E m \in Deliverable : Answer(m)
   \/ \E p \in Processes : Flush(p)
-  \/ \E p \in Processes : Crash(p)
+  \/ \E p \in MayCrash : Crash(p)
   \/ \E p \in Processes : Recover(p)
   \/ \E m \in messages : Drop(m)
 
@@ -634,44 +642,19 @@ Spec == Init /\ [][Next]_vars
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
-(* Some messages can change nothing any more, now or after a crash: what   *)
-(* is about a ballot that its proposer has left for good, or about a phase *)
-(* of it.  States that differ in such messages only may be taken for one:  *)
-(* TLC does if this is its view, and larger instances become feasible.     *)
-(***************************************************************************)
-HasLeft(p, b, statuses) ==
-  \/ disk[p].lastTried > b
-  \/ /\ disk[p].lastTried = b
-     /\ ~(lastTried[p] = b /\ progress[p].status \in statuses)
-
-IsSpent(m) ==
-  CASE m.type = "Prepare" ->
-         \* Who has not promised yet will, and so reject lower ballots.
-         /\ disk[m.to].maxBal >= m.bal
-         /\ HasLeft(m.from, m.bal, {"trying", "polling"})
-    [] m.type = "Promise" -> HasLeft(m.to, m.bal, {"trying"})
-    [] m.type = "Rejected" -> HasLeft(m.to, m.bal, {"trying", "polling"})
-    [] OTHER -> FALSE
-
-WithoutSpent ==
-  <<up, knowledge, diskVariables, {m \in messages : ~IsSpent(m)}, told, faults>>
-
------------------------------------------------------------------------------
-(***************************************************************************)
 (*                         What is chosen, and why                         *)
 (*                                                                         *)
 (* A value is chosen when a quorum of acceptors has accepted it in one     *)
-(* ballot, whether or not anybody knows.  Messages tell, as far as they    *)
-(* are still there: all are, if they are received again and none is        *)
-(* dropped.                                                                *)
+(* ballot, whether or not any process knows.  The votes are read from the  *)
+(* network, so Refines and LearnedIsChosen hold only while no message      *)
+(* leaves it: without Losses, and before stabilisation.                    *)
 (***************************************************************************)
-Voters(b, v) ==
-  {m.from : m \in {n \in messages :
-                     n.type = "Accepted" /\ n.bal = b /\ n.val = v}}
+ChosenVotes ==
+  LET cast == {m \in messages : m.type = "Accepted"}
+      voters(m) == {n.from : n \in {k \in cast : k.bal = m.bal /\ k.val = m.val}}
+  IN  {m \in cast : HaveAccepted(voters(m))}
 
-IsChosen(b, v) == HaveAccepted(Voters(b, v))
-
-Chosen == {v \in Values : \E b \in Ballots : IsChosen(b, v)}
+Chosen == {m.val : m \in ChosenVotes}
 
 (***************************************************************************)
 (* Paxos is a way to reach consensus: each of its steps chooses a value    *)
@@ -690,8 +673,8 @@ OneIsChosen == Cardinality(Chosen) <= 1
 (* P2b: once a value is chosen, every higher ballot proposes it.           *)
 (***************************************************************************)
 HigherBallotsProposeIt ==
-  \A b \in Ballots, v \in Values : IsChosen(b, v) =>
-    \A m \in messages : m.type = "Accept" /\ m.bal > b => m.val = v
+  \A vote \in ChosenVotes : \A m \in messages :
+    m.type = "Accept" /\ m.bal > vote.bal => m.val = vote.val
 
 OneValueABallot ==
   \A m, n \in messages :
@@ -710,15 +693,13 @@ AnswersAreDurable ==
 (* What the application is told is one value, whoever tells it, and for    *)
 (* ever; it was proposed; and it was chosen.                               *)
 (***************************************************************************)
-Told == UNION {told[p] : p \in DOMAIN told}
-
-Agreement == Cardinality(Told) <= 1
+Agreement == Cardinality(told) <= 1
 
 Validity ==
-  \A v \in Told : \E p \in Proposers :
+  \A v \in told : \E p \in Proposers :
     Proposal(p) = v /\ disk[p].lastTried # NoBallot
 
-LearnedIsChosen == Told \subseteq Chosen
+LearnedIsChosen == told \subseteq Chosen
 
 (***************************************************************************)
 (* What a disk will hold is what its process believes that it does.        *)
@@ -749,101 +730,96 @@ TypeOK ==
            /\ pending[p][i].record \in Record
            /\ Range(pending[p][i].waiting) \subseteq Message \union Output
       /\ messages \subseteq Message
-      /\ told \in [Proposers \union Learners -> SUBSET Values]
-      /\ crashes \in 0..CrashesMax
-      /\ drops \in 0..DropsMax
+      /\ told \subseteq Values
+      /\ stable \in BOOLEAN
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
-(*                               Fairness                                  *)
+(*                        Stabilisation and fairness                       *)
 (*                                                                         *)
-(* Spec lets everything stop at any moment.  To show that something will   *)
-(* happen, one has to assume of some actions that they do not stay enabled *)
-(* for ever without being taken: weak fairness.  Nothing is assumed of     *)
-(* crashes, of drops and of the application: they need not happen.         *)
+(* Faults end, and the processes that are down stay down.  Each message    *)
+(* then arrives once.  In the actor model, any set of the messages in      *)
+(* flight survives this moment.  Here at most one does, because TLC would  *)
+(* otherwise visit every subset.                                           *)
+(*                                                                         *)
+(* The learners must be up.  Otherwise no proposer would ever stop, and    *)
+(* the ballots would grow forever.                                         *)
 (***************************************************************************)
+Stabilise ==
+  /\ ~stable /\ Learners \subseteq up
+  /\ stable' = TRUE
+  /\ messages' \in {{}} \union {{m} : m \in messages}
+  /\ UNCHANGED <<up, knowledge, diskVariables, told>>
+
+UnfairSpec == Init /\ [][Next \/ Stabilise]_vars
+
+Receive ==
+  \E m \in Deliverable :
+    /\ stable
+    /\ CASE m.type = "Propose" -> Propose(m)
+         [] m.type = "Prepare" -> Phase1b(m)
+         [] m.type = "Promise" -> CountPromise(m)
+         [] m.type = "Accept" -> Phase2b(m)
+         [] m.type = "Accepted" -> CountVote(m)
+         [] m.type = "Rejected" -> GiveUp(m)
+         [] m.type = "Decision" -> Learn(m)
+         [] m.type = "Inquire" -> Answer(m)
 
 (***************************************************************************)
-(* A process receives a message: all that may come of it.                  *)
+(* Messages arrive, timers fire, and disks sync.  A timer needs strong     *)
+(* fairness, because the messages of another timer disable it for a while. *)
 (***************************************************************************)
-Receive(m) ==
-  /\ m \in messages
-  /\ CASE m.type = "Prepare" -> Phase1b(m)
-       [] m.type = "Promise" -> CountPromise(m)
-       [] m.type = "Accept" -> Phase2b(m)
-       [] m.type = "Accepted" -> CountVote(m)
-       [] m.type = "Rejected" -> GiveUp(m)
-       [] m.type = "Decision" -> Learn(m)
-       [] m.type = "Inquire" -> Answer(m)
-
-(***************************************************************************)
-(* A message that is not lost arrives at last, if its receiver stays up.   *)
-(***************************************************************************)
-FairDelivery == \A m \in Message : WF_vars(Receive(m))
-
-(***************************************************************************)
-(* Clocks run: a timer that stays set fires at last.                       *)
-(***************************************************************************)
-FairTimers ==
-  /\ \A p \in Proposers : WF_vars(Campaign(p))
-  /\ \A p \in Proposers : WF_vars(Resend(p))
-  /\ \A l \in Learners : WF_vars(Inquire(l))
-
-(***************************************************************************)
-(* A disk gets its work done, if its process stays up.                     *)
-(***************************************************************************)
-FairFlushes == \A p \in Processes : WF_vars(Flush(p))
-
-(***************************************************************************)
-(* A process that has crashed is restarted at last: somebody sees to it.   *)
-(***************************************************************************)
-FairRecovery == \A p \in Processes : WF_vars(Recover(p))
-
 Fairness ==
-  /\ FairDelivery
-  /\ FairTimers
-  /\ FairFlushes
-  /\ FairRecovery
+  /\ WF_vars(Receive)
+  /\ \A p \in Proposers : SF_vars(Campaign(p))
+  /\ \A p \in Proposers : SF_vars(Resend(p))
+  /\ \A l \in Learners : SF_vars(Inquire(l))
+  /\ \A p \in Processes : WF_vars(Flush(p))
 
-FairSpec == Spec /\ Fairness
+FairSpec == UnfairSpec /\ Fairness
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
-(*                               Liveness                                  *)
+(*                                 Liveness                                *)
+(*                                                                         *)
+(* Each property says which processes may stay down.                       *)
 (***************************************************************************)
+Down == Processes \ up
+
+IsProposed == \E p \in Proposers : lastTried[p] # NoBallot
+
+IsDecided ==
+  \A l \in Learners :
+    /\ outcome[l] # NoValue
+    /\ \A p \in Proposers : lastTried[p] # NoBallot => outcome[p] = outcome[l]
+
+IsUndecided == stable /\ IsProposed /\ ~IsDecided
+
+OnlyAcceptorsAreDown == Down \subseteq Acceptors
+QuorumsAreUp == Cardinality(Down \cap Acceptors) <= Spare
 
 (***************************************************************************)
-(* It wants to know what is chosen, and does not.                          *)
+(* A proposal leads to a decision, while both phases have a quorum.        *)
 (***************************************************************************)
-Waits(p) ==
-  /\ p \in up
-  /\ CASE p \in Proposers -> progress[p].status # "idle"
-       [] p \in Learners -> outcome[p] = NoValue
+Decides == <>[](OnlyAcceptorsAreDown /\ QuorumsAreUp => ~IsUndecided)
 
 (***************************************************************************)
-(* There is somebody, or will be again, who goes on with a proposal, and   *)
-(* somebody who counts votes.                                              *)
+(* One running proposer is enough.                                         *)
 (***************************************************************************)
-MayDecide ==
-  /\ \E p \in Proposers : disk[p].lastTried # NoBallot /\ (Recovery \/ p \in up)
-  /\ \E l \in Learners : Recovery \/ l \in up
+Survives == <>[](QuorumsAreUp => ~IsUndecided)
 
 (***************************************************************************)
-(* Whoever wants to know what is chosen learns it.  So it is if one        *)
-(* proposer is alone, a quorum of acceptors stays up or comes up again,    *)
-(* and there are more ballots than crashes.  Two proposers can reject each *)
-(* other again and again: then it depends on how many ballots there are,   *)
-(* and says nothing.                                                       *)
+(* A learner finds a chosen value without any proposer (2.3).              *)
 (***************************************************************************)
-AllLearn ==
-  \A p \in Proposers \union Learners :
-    MayDecide /\ Waits(p) ~> ~MayDecide \/ ~Waits(p)
+HasQuorumVoted ==
+  \E b \in Ballots : HaveAccepted({a \in Acceptors : maxVBal[a] = b})
+
+Learns ==
+  <>[](stable /\ Down \subseteq Proposers /\ HasQuorumVoted =>
+         \A l \in Learners : outcome[l] # NoValue)
 
 (***************************************************************************)
-(* What can keep a ballot from a decision is a higher one.                 *)
+(* This property is violated: a decision needs a quorum.                   *)
 (***************************************************************************)
-BallotDecides ==
-  \A b \in Ballots :
-    (\E p \in Proposers : disk[p].lastTried = b)
-      ~> Told # {} \/ \E p \in Proposers : disk[p].lastTried > b
+DecidesWithoutQuorum == <>[](OnlyAcceptorsAreDown => ~IsUndecided)
 =============================================================================

@@ -1,85 +1,62 @@
 -------------------------------- MODULE Raft --------------------------------
 (***************************************************************************)
-(* Raft: elections and a replicated log, and the networks and disks that   *)
-(* they stand on.                                                          *)
+(* Raft's elections and replicated log, in the environment of its actor    *)
+(* model.                                                                  *)
 (*                                                                         *)
 (* Ongaro, Ousterhout: In Search of an Understandable Consensus Algorithm  *)
 (* (Extended Version), 2014, is the protocol, with its names of variables  *)
 (* (Figure 2); sections without more are of it.  Ongaro: Consensus:        *)
 (* Bridging Theory and Practice, 2014, "the thesis", has the leader that   *)
 (* writes to its disk while it sends (10.2.1), and that sends ahead of     *)
-(* answers (10.2.2), and what keeps a leader in office: pre-vote (9.6),    *)
-(* ignoring candidates (4.2.3) and check quorum (6.2); until it hands over *)
-(* (3.10).                                                                 *)
+(* answers (10.2.2), and what keeps a leader in office: pre-vote (9.6) and *)
+(* check quorum (6.2).                                                     *)
 (*                                                                         *)
 (* A record is *forced* if nothing that its writer says after it may be    *)
 (* heard before it is durable; else it is *lazy*.                          *)
 (*                                                                         *)
-(* The system may stabilise: from some moment on nothing fails, and timers *)
-(* are accurate.  What is claimed of progress begins there.                *)
+(* Until the system stabilises, the network is a set: a message may arrive *)
+(* any number of times, in any order, or never.  Servers restart any       *)
+(* number of times, and timers fire at any moment.  Spec describes that    *)
+(* phase, and FairSpec adds the stable phase.                              *)
 (*                                                                         *)
 (* Snapshots, reads and sessions are left out.  Membership.tla has changes *)
-(* of the members.                                                         *)
+(* of the members, and leadership transfers.                               *)
 (*                                                                         *)
-(* Unlike in the paper, the leader announces a new commit index to an up-  *)
-(* to-date follower with a separate message. The follower responds only if *)
-(* the logs disagree or the term is stale.                                 *)
+(* Unlike in the paper, the leader announces a new commit index to an      *)
+(* up-to-date follower with a separate message. The follower responds only *)
+(* if the logs disagree or the term is stale.                              *)
 (***************************************************************************)
-EXTENDS Naturals, Sequences, FiniteSets
+EXTENDS Naturals, Sequences, FiniteSets, TLC
 
 CONSTANTS
   Servers,          \* The servers: {1, ..., n}.
-  TermsMax,         \* How many terms there are: nobody campaigns beyond.
-  TermsLeft,        \* How many more when the system has stabilised.
-  CommandsMax,      \* How many commands clients propose.
-  Replicates,       \* Whether what leaders send arrives.  Otherwise it is
-                    \* about elections alone.
-  Heartbeats,       \* Whether leaders send heartbeats.
+  TermsMax,         \* The highest term before stabilisation.
+  CommandsMax,      \* How many commands the client proposes.
+  Heartbeats,       \* Whether leaders send heartbeats before stabilisation.
   PreVoting,        \* Whether servers ask who would vote for them before they
                     \* campaign.
-  IgnoresCandidates, \* Whether servers that hear a leader ignore candidates.
   CheckQuorum,      \* With so many heartbeats in a row that no quorum answers,
                     \* a leader steps down; 0 for any number.
-  TransfersMax,     \* How often servers that have led are asked to hand over.
-  Timers,           \* When timers fire: "asynchronous", any that is set, at any
-                    \* moment; "campaigns", those alone that begin a campaign,
-                    \* and others are accurate; "accurate", at rest.
-  Stabilises,       \* Whether faults may come to an end, and timers become
-                    \* accurate.
-  EntriesMax,       \* How many entries fit in one message; 0 for any number.
-  InFlightMax,      \* How many messages with entries a leader sends ahead of
-                    \* answers.
-  Network,          \* "set": receiving a message leaves it where it is, to be
-                    \* received again; "bag": it is received once; "fifo":
-                    \* once, in the order of sending on its link.
-  LinkMax,          \* With so many messages on a "fifo" link, one more pushes
-                    \* out the oldest, which is lost; 0 for any number.
-  Buffered,         \* Whether records become durable in steps of their own.
-  PendingMax,       \* With so many pending records, a server takes no input.
-  CrashesMax,       \* How many crashes there may be.
-  DownMax,          \* How many servers may be down at once.
-  Recovery,         \* Whether a server that is down may come up again.
-  DropsMax          \* How many messages may be lost for ever.
+  SingleEntries,    \* Whether a message has at most one entry.
+  LostWrites,       \* The records that a crash can lose: "none", "lazy" or
+                    \* "all".  See WriteAndSay.
+  MayCrash,         \* The servers that may crash.
+  StayDownMax,      \* How many servers may stay down after stabilisation.
+  Losses,           \* Whether a step may remove a message from the network.
+  \* Four constants keep instances small.  They apply before stabilisation.
+  FirstCandidates,  \* The servers that may campaign for term 1,
+  LaterCandidates,  \* and for later terms.
+  Undelivered,      \* The types of the messages that never arrive.
+  Arrivals          \* If it is not empty, the only messages that arrive.
 
 ASSUME
   /\ Servers = 1..Cardinality(Servers) /\ Servers # {}
-  /\ {Replicates, Heartbeats, PreVoting, IgnoresCandidates, Stabilises, Buffered,
-      Recovery} \subseteq BOOLEAN
-  /\ Timers \in {"asynchronous", "campaigns", "accurate"}
-  /\ Stabilises <=> TermsLeft > 0
-  \* Where messages are received again and again there is no rest.
-  /\ Timers # "asynchronous" \/ Stabilises => Network # "set"
-  \* What was lost is said again by heartbeats; and there is an end to what is
-  \* asynchronous.
-  /\ Stabilises => Heartbeats /\ Timers # "accurate"
-  /\ Network \in {"set", "bag", "fifo"}
-  /\ LinkMax > 0 => Network = "fifo"
-  /\ CheckQuorum > 0 => Heartbeats
-  /\ TransfersMax > 0 => Heartbeats /\ ~Buffered
-  /\ {TermsMax, InFlightMax, PendingMax} \subseteq Nat \ {0}
-  /\ {CheckQuorum, TransfersMax, TermsLeft, CommandsMax, EntriesMax, LinkMax,
-      CrashesMax, DownMax, DropsMax} \subseteq Nat
+  /\ {Heartbeats, PreVoting, SingleEntries, Losses} \subseteq BOOLEAN
+  /\ LostWrites \in {"none", "lazy", "all"}
+  /\ MayCrash \union FirstCandidates \union LaterCandidates \subseteq Servers
+  /\ {TermsMax, CommandsMax, CheckQuorum, StayDownMax} \subseteq Nat
 
+Client == Cardinality(Servers) + 1
 Nobody == 0     \* It is no server.
 
 (***************************************************************************)
@@ -89,6 +66,13 @@ IsQuorum(S) == 2 * Cardinality(S) > Cardinality(Servers)
 
 Max(S) == CHOOSE n \in S : \A k \in S : n >= k
 Min(S) == CHOOSE n \in S : \A k \in S : n <= k
+
+(***************************************************************************)
+(* How many servers may be down at once, and how many messages with        *)
+(* entries a leader sends ahead of answers.                                *)
+(***************************************************************************)
+DownMax == Max({1, (Cardinality(Servers) - 1) \div 2})
+InFlightMax == Max({1, CommandsMax})
 
 (***************************************************************************)
 (* Sequences, for what has an order: a server says something to others in  *)
@@ -113,14 +97,12 @@ Others(i) == InOrder(Servers \ {i})
 (* term with an entry that does nothing, so that it has one of its own to  *)
 (* commit (8).  Indexes begin with 1; index 0 and term 0 come before all.  *)
 (***************************************************************************)
-TermsInAll == TermsMax + TermsLeft
-Terms == 1..TermsInAll
+Terms == Nat \ {0}
+Indexes == Nat \ {0}
 
 NoOp == 0
 Commands == 1..CommandsMax
 Entry == [term : Terms, val : Commands \union {NoOp}]
-
-IndexMax == TermsInAll + CommandsMax
 
 TermAt(entries, n) == IF n = 0 THEN 0 ELSE entries[n].term
 LastTerm(entries) == TermAt(entries, Len(entries))
@@ -139,7 +121,7 @@ IsUpToDate(lastTerm, lastIndex, entries) ==
 (* last: where they end.                                                   *)
 (***************************************************************************)
 EndOfMessage(first, last) ==
-  IF EntriesMax = 0 THEN last ELSE Min({last, first + EntriesMax - 1})
+  IF SingleEntries THEN Min({first, last}) ELSE last
 
 (***************************************************************************)
 (* The entries from index first up to last, in so many messages: each by   *)
@@ -157,15 +139,13 @@ InMessages(first, last, messages) ==
 (***************************************************************************)
 (* What servers send each other.                                           *)
 (*                                                                         *)
+(* Propose        The client sends each command to every server.           *)
 (* RequestVote    A candidate asks for a vote, and says where its log      *)
 (*                ends.                                                    *)
 (* Vote           The answer.                                              *)
 (* RequestPreVote, PreVote                                                 *)
 (*                The same before a campaign, of whether there would be a  *)
 (*                vote.  The term is that before the campaign.             *)
-(* TimeoutNow     A leader hands over: who hears it campaigns at once.     *)
-(* RequestVoteInTransfer                                                   *)
-(*                RequestVote of whom a leader has told to campaign.       *)
 (* AppendEntries  A leader sends entries, and what comes before them;      *)
 (*                without entries, it says that it leads.                  *)
 (* Commit         A leader has committed, and the follower lacks no        *)
@@ -176,21 +156,18 @@ InMessages(first, last, messages) ==
 (*                follower's entry there, or 0 if it has none; and the     *)
 (*                first index of that term, or the end of its log.         *)
 (***************************************************************************)
+Requests == [type : {"Propose"}, from : {Client}, to : Servers, val : Commands]
+
 Message ==
-       [type : {"RequestVote", "RequestVoteInTransfer"}, from : Servers,
-        to : Servers, term : Terms, lastLogTerm : Nat, lastLogIndex : Nat]
+       Requests
   \union
-       [type : {"Vote"}, from : Servers, to : Servers, term : Terms,
+       [type : {"RequestVote", "RequestPreVote"}, from : Servers, to : Servers,
+        term : Nat, lastLogTerm : Nat, lastLogIndex : Nat]
+  \union
+       [type : {"Vote", "PreVote"}, from : Servers, to : Servers, term : Nat,
         granted : BOOLEAN]
   \union
-       [type : {"RequestPreVote"}, from : Servers, to : Servers,
-        term : {0} \union Terms, lastLogTerm : Nat, lastLogIndex : Nat]
-  \union
-       [type : {"PreVote"}, from : Servers, to : Servers,
-        term : {0} \union Terms, granted : BOOLEAN]
-  \union
-       [type : {"TimeoutNow", "StaleTerm"}, from : Servers, to : Servers,
-        term : Terms]
+       [type : {"StaleTerm"}, from : Servers, to : Servers, term : Terms]
   \union
        [type : {"AppendEntries"}, from : Servers, to : Servers, term : Terms,
         prevLogIndex : Nat, prevLogTerm : Nat, entries : Seq(Entry),
@@ -206,16 +183,13 @@ Message ==
         rejected : Nat, conflict : Nat, first : Nat]
 
 (***************************************************************************)
-(* What a server tells: that it leads; that an entry is committed, and the *)
-(* term of the server that says so; that it has refused a command, and who *)
-(* leads, as far as it knows.                                              *)
+(* What a server tells: that it leads; and that an entry is committed,     *)
+(* with the term of the server that says so.                               *)
 (***************************************************************************)
 Output ==
        [type : {"Leads"}, term : Terms]
   \union
-       [type : {"Committed"}, by : Terms, index : 1..IndexMax, term : Terms]
-  \union
-       [type : {"Refused"}, val : Commands, leader : Servers \union {Nobody}]
+       [type : {"Committed"}, by : Terms, index : Indexes, term : Terms]
 
 (***************************************************************************)
 (* What a server writes: its term and whom it has voted for, together; and *)
@@ -243,30 +217,21 @@ VARIABLES
                 \* not durable, oldest first, each with what waits to be said
                 \* until it is.
 
-  links,        \* links[i][j] are the messages in flight from i to j, no two of
-                \* them the same: a sequence if the network is "fifo", else a
-                \* set.
+  messages,     \* The messages in flight.
 
-  elected,      \* elected[t]: who has told that it leads term t.
+  elected,      \* The terms and the servers that have told that they lead.
   committed,    \* Which entries servers have told to be committed, and the
-                \* lowest term of a server that has told so.
-  proposed,     \* proposed[c]: how often command c was proposed, but for what
-                \* was refused.
-  transfers,    \* How often servers were asked to hand over.  Crashes erase
-                \* none of the four.
+                \* lowest term of a server that has told so.  Crashes erase
+                \* neither of the two.
 
   stable,       \* Whether the system has stabilised.
-  campaigned,   \* Who campaigned last, where timers are accurate.
-
-  crashes,      \* How many crashes there were.
-  drops         \* How many messages were lost for ever.
+  campaigned    \* The server that has campaigned last since then.
 
 knowledge == <<currentTerm, votedFor, log, commitIndex, role>>
 diskVariables == <<disk, pending>>
-history == <<elected, committed, proposed, transfers>>
+history == <<elected, committed>>
 time == <<stable, campaigned>>
-faults == <<crashes, drops>>
-vars == <<up, knowledge, diskVariables, links, history, time, faults>>
+vars == <<up, knowledge, diskVariables, messages, history, time>>
 
 (***************************************************************************)
 (* What a server is in a term (5.1).                                       *)
@@ -280,11 +245,7 @@ vars == <<up, knowledge, diskVariables, links, history, time, faults>>
 (* thesis 10.2.1), and where its own entries begin (nextIndex).  If it     *)
 (* checks for a quorum, it knows who has answered since it last found one  *)
 (* (heard), and how many heartbeats in a row no quorum has (unanswered).   *)
-(* If it hands over it knows to whom (to), unless anybody may who has the  *)
-(* whole log, and how many heartbeats that has taken.                      *)
 (***************************************************************************)
-NoTransfer == [isAsked |-> FALSE, to |-> Nobody, heartbeats |-> 0]
-
 Follower(leader) == [state |-> "follower", leader |-> leader]
 
 PreCandidate(votes) == [state |-> "preCandidate", votesGranted |-> votes]
@@ -298,8 +259,7 @@ Leader(next, durable, i) ==
    probing |-> Servers \ {i},
    inFlight |-> [j \in Servers |-> <<>>],
    heard |-> {},
-   unanswered |-> 0,
-   transfer |-> NoTransfer]
+   unanswered |-> 0]
 
 Role ==
        [state : {"follower"}, leader : Servers \union {Nobody}]
@@ -307,14 +267,12 @@ Role ==
        [state : {"preCandidate", "candidate"}, votesGranted : SUBSET Servers]
   \union
        [state : {"leader"},
-        nextIndex : [Servers -> 1..(IndexMax + 1)],
-        matchIndex : [Servers -> 0..IndexMax],
+        nextIndex : [Servers -> Indexes],
+        matchIndex : [Servers -> Nat],
         probing : SUBSET Servers,
-        inFlight : [Servers -> Seq([first : 1..IndexMax, last : 1..IndexMax])],
+        inFlight : [Servers -> Seq([first : Indexes, last : Indexes])],
         heard : SUBSET Servers,
-        unanswered : Nat,
-        transfer : [isAsked : BOOLEAN, to : Servers \union {Nobody},
-                    heartbeats : Nat]]
+        unanswered : Nat]
 
 Leads(i) == role[i].state = "leader"
 
@@ -345,91 +303,20 @@ Forced(record) == [record |-> record, forced |-> TRUE, waiting |-> <<>>]
 Lazy(record) == [record |-> record, forced |-> FALSE, waiting |-> <<>>]
 
 (***************************************************************************)
-(* A link: what is on it, what may be received next, what is left when     *)
-(* something has been received, and what a crash of its sender may leave.  *)
+(* A message's name in Arrivals, such as "Vote 2: 1 to 3" for one of term  *)
+(* 2.  Requests may always arrive.                                         *)
 (***************************************************************************)
-IsOrdered == Network = "fifo"
+Label(m) ==
+  m.type \o " " \o ToString(m.term) \o ": "
+    \o ToString(m.from) \o " to " \o ToString(m.to)
 
-Nothing == IF IsOrdered THEN <<>> ELSE {}
-OnLink(link) == IF IsOrdered THEN Range(link) ELSE link
+MayArrive(m) ==
+  IF m.from = Client THEN TRUE
+  ELSE m.type \notin Undelivered /\ (Arrivals # {} => Label(m) \in Arrivals)
 
-Deliverable ==
-  UNION {IF IsOrdered THEN {links[i][j][n] : n \in 1..Min({1, Len(links[i][j])})}
-                      ELSE links[i][j] : i, j \in Servers}
+Deliverable == {m \in messages : m.to \in up /\ (stable \/ MayArrive(m))}
 
-Without(link, m) ==
-  IF IsOrdered THEN SelectSeq(link, LAMBDA n : n # m) ELSE link \ {m}
-
-MayBeLeft(link) ==
-  CASE Network = "set" -> {link}
-    [] Network = "bag" -> SUBSET link
-    [] Network = "fifo" -> {SubSeq(link, 1, n) : n \in 0..Len(link)}
-
-With(link, m) ==
-  CASE m \in OnLink(link) -> link
-    [] m \notin OnLink(link) /\ ~IsOrdered -> link \union {m}
-    [] m \notin OnLink(link) /\ IsOrdered -> Append(link, m)
-
-RECURSIVE WithAll(_, _)
-WithAll(link, sent) ==
-  IF sent = <<>> THEN link ELSE WithAll(With(link, Head(sent)), Tail(sent))
-
-(***************************************************************************)
-(* Some messages can change nothing any more, now or after a crash: they   *)
-(* are forgotten.  Terms only grow, so that answers of an earlier term     *)
-(* than that of their receiver's disk tell it nothing.  Nor does a vote    *)
-(* that is not granted, or for whom is no candidate any more, nor a        *)
-(* StaleTerm, but for its term.  In the last term that there is, nobody    *)
-(* learns anything from being rejected.                                    *)
-(***************************************************************************)
-IsCandidate(i, term) ==
-  i \in up' /\ role'[i].state = "candidate" /\ currentTerm'[i] = term
-
-IsLate(m, term) ==
-  CASE m.type = "Vote" ->
-         \/ m.term < term
-         \/ m.term = term /\ ~(m.granted /\ IsCandidate(m.to, term))
-    [] m.type = "PreVote" -> m.term < term \/ (m.term = term /\ ~m.granted)
-    [] m.type = "StaleTerm" -> m.term <= term
-    [] m.type \in {"Appended", "NotAppended", "TimeoutNow"} -> m.term < term
-    [] OTHER -> FALSE
-
-IsRejected(m, held) ==
-  CASE m.type \in {"RequestVote", "RequestVoteInTransfer"} ->
-         \/ m.term < held.currentTerm
-         \/ /\ m.term = held.currentTerm
-            /\ held.votedFor \notin {Nobody, m.from}
-    [] m.type \in {"RequestPreVote", "AppendEntries", "Commit"} ->
-         m.term < held.currentTerm
-    [] OTHER -> FALSE
-
-IsSpent(m) ==
-  \/ IsLate(m, disk'[m.to].currentTerm)
-  \/ disk'[m.from].currentTerm = TermsInAll /\ IsRejected(m, disk'[m.to])
-
-IsLost(m) == m.type \in {"AppendEntries", "Commit"} /\ ~Replicates
-
-(***************************************************************************)
-(* A link that takes so many messages and no more loses the oldest.        *)
-(***************************************************************************)
-WithRoom(link) ==
-  IF LinkMax > 0 /\ Len(link) > LinkMax
-    THEN SubSeq(link, Len(link) - LinkMax + 1, Len(link)) ELSE link
-
-Remembered(link) ==
-  LET stays(m) == ~IsLost(m) /\ ~IsSpent(m)
-  IN  IF IsOrdered THEN WithRoom(SelectSeq(link, stays))
-                   ELSE {m \in link : stays(m)}
-
-(***************************************************************************)
-(* Messages are sent on links of which something was received.             *)
-(***************************************************************************)
-Send(remaining, sent) ==
-  links' = [i \in Servers |-> [j \in Servers |->
-    LET isHere(m) == m.from = i /\ m.to = j
-    IN  Remembered(WithAll(remaining[i][j], SelectSeq(sent, isHere)))]]
-
-IsOutput(s) == s.type \in {"Leads", "Committed", "Refused"}
+IsOutput(s) == s.type \in {"Leads", "Committed"}
 
 (***************************************************************************)
 (* The entries that are told to be committed, each with the lowest term of *)
@@ -440,75 +327,64 @@ Lowest(told) ==
      other.index = o.index /\ other.term = o.term => o.by <= other.by}
 
 (***************************************************************************)
-(* What server i says is heard: sent, or told.  The quantifier makes TLC   *)
-(* evaluate `said` once: under ENABLED it evaluates each use of an         *)
-(* argument anew.                                                          *)
+(* What server i says is heard: sent, or told.  A message that it has      *)
+(* received stays in flight until the system is stable.  The quantifier    *)
+(* makes TLC evaluate `said` once: under ENABLED it evaluates each use of  *)
+(* an argument anew.                                                       *)
 (***************************************************************************)
-Hear(i, remaining, said, asked) ==
-  \E heard \in {said} :
-    LET outputs == {s \in Range(heard) : IsOutput(s)}
-        are(type) == {o \in outputs : o.type = type}
-    IN  /\ Send(remaining, SelectSeq(heard, LAMBDA s : ~IsOutput(s)))
-        /\ elected' = [t \in Terms |->
-             IF \E o \in are("Leads") : o.term = t
-               THEN elected[t] \union {i} ELSE elected[t]]
+Hear(i, received, said) ==
+  \E heard \in {Range(said)} :
+    LET are(type) == {o \in heard : o.type = type}
+    IN  /\ messages' = (IF stable THEN messages \ received ELSE messages)
+                         \union {s \in heard : ~IsOutput(s)}
+        /\ elected' = elected \union
+             {[term |-> o.term, server |-> i] : o \in are("Leads")}
         /\ committed' = Lowest(committed \union
              {[index |-> o.index, term |-> o.term, by |-> o.by] :
                 o \in are("Committed")})
-        /\ proposed' = [c \in Commands |->
-             IF \E o \in are("Refused") : o.val = c
-               THEN asked[c] - 1 ELSE asked[c]]
+
+LastForced(queue) == Max({n \in DOMAIN queue : queue[n].forced} \union {0})
 
 (***************************************************************************)
 (* Durable before told: while a forced record is pending, whatever its     *)
-(* server says waits for the last such record, behind what waits there     *)
-(* already.  What waits already need not wait twice: an output for any     *)
-(* record; a message, if messages are received again, for any, else for    *)
-(* the last, for what is said before it may be received before it.         *)
+(* server says waits for the last such record, unless it waits already.    *)
 (***************************************************************************)
-SayBehind(i, queue, remaining, said, asked) ==
-  LET forced == {n \in DOMAIN queue : queue[n].forced}
-      last == Max(forced \union {0})
-      waitingFor(records) == UNION {Range(queue[n].waiting) : n \in records}
-      waits(s) ==
-        s \in waitingFor(IF IsOutput(s) \/ Network = "set" THEN forced
-                                                          ELSE {last})
-      new == SelectSeq(said, LAMBDA s : ~waits(s))
+SayBehind(i, queue, received, said) ==
+  LET last == LastForced(queue)
+      waiting == UNION {Range(queue[n].waiting) : n \in DOMAIN queue}
+      new == SelectSeq(said, LAMBDA s : s \notin waiting)
   IN  IF last = 0
         THEN /\ pending' = [pending EXCEPT ![i] = queue]
-             /\ Hear(i, remaining, said, asked)
+             /\ Hear(i, received, said)
         ELSE /\ pending' = [pending EXCEPT ![i] =
                   [queue EXCEPT ![last].waiting = @ \o new]]
-             /\ Hear(i, remaining, <<>>, asked)
+             /\ Hear(i, received, <<>>)
 
 (***************************************************************************)
 (* A step of a server receives at most one message, writes records and     *)
-(* then says things: it sends messages, and tells.  A disk that does not   *)
-(* buffer has every record durable at the end of the step that wrote it.   *)
+(* then says things: it sends messages, and tells.  LostWrites says which  *)
+(* records are durable at the end of the step:                             *)
+(*                                                                         *)
+(* none   All of them.                                                     *)
+(* lazy   Those up to the last forced record.  A server sends nothing      *)
+(*        before a forced record of the same step, so it waits for it.     *)
+(* all    No new ones.  Each becomes durable in a step of its own.         *)
 (***************************************************************************)
-WriteAndSay(i, remaining, written, said, asked) ==
-  IF Buffered
-    THEN /\ UNCHANGED disk
-         /\ SayBehind(i, pending[i] \o written, remaining, said, asked)
-    ELSE /\ disk' = [disk EXCEPT ![i] = ApplyAll(@, written)]
-         /\ UNCHANGED pending
-         /\ Hear(i, remaining, said, asked)
-
-TakesInput(i) == i \in up /\ Len(pending[i]) < PendingMax
-
-Receives(m, type) == m.type = type /\ TakesInput(m.to)
+WriteAndSay(i, received, written, said) ==
+  \E queue \in {pending[i] \o written} :
+    LET synced == CASE LostWrites = "none" -> Len(queue)
+                    [] LostWrites = "lazy" -> LastForced(queue)
+                    [] LostWrites = "all" -> 0
+    IN  /\ disk' = [disk EXCEPT ![i] = ApplyAll(@, SubSeq(queue, 1, synced))]
+        /\ SayBehind(i, SubSeq(queue, synced + 1, Len(queue)), received, said)
 
 React(m, written, said) ==
-  LET remaining ==
-        IF Network = "set"
-          THEN links
-          ELSE [links EXCEPT ![m.from][m.to] = Without(@, m)]
-  IN  /\ UNCHANGED <<up, transfers, time, faults>>
-      /\ WriteAndSay(m.to, remaining, written, said, proposed)
+  /\ UNCHANGED <<up, time>>
+  /\ WriteAndSay(m.to, {m}, written, said)
 
 Act(i, written, said) ==
-  /\ UNCHANGED <<up, transfers, stable, faults>>
-  /\ WriteAndSay(i, links, written, said, proposed)
+  /\ UNCHANGED <<up, stable>>
+  /\ WriteAndSay(i, {}, written, said)
 
 -----------------------------------------------------------------------------
 RequestVote(i, j) ==
@@ -521,12 +397,6 @@ Vote(i, j, granted) ==
 
 RequestPreVote(i, j) == [RequestVote(i, j) EXCEPT !.type = "RequestPreVote"]
 PreVote(i, j, granted) == [Vote(i, j, granted) EXCEPT !.type = "PreVote"]
-
-RequestVoteInTransfer(i, j) ==
-  [RequestVote(i, j) EXCEPT !.type = "RequestVoteInTransfer"]
-
-TimeoutNow(i, j) ==
-  [type |-> "TimeoutNow", from |-> i, to |-> j, term |-> currentTerm'[i]]
 
 (***************************************************************************)
 (* Leader i sends j its entries from index first up to last, and says how  *)
@@ -593,41 +463,33 @@ NewTermRecord(m) == IF IsNewTerm(m) THEN <<Forced(TermRecord(m.to))>> ELSE <<>>
 
 (***************************************************************************)
 (* An answer of a higher term: whoever asked in a lower one does not lead, *)
-(* nor will.                                                               *)
+(* nor will.  StaleTerm says nothing but its term.                         *)
 (***************************************************************************)
 StepDown(m) ==
   /\ m.type \in {"Vote", "PreVote", "Appended", "NotAppended", "StaleTerm"}
-  /\ TakesInput(m.to)
-  /\ IsNewTerm(m)
+  /\ IsNewTerm(m) \/ m.type = "StaleTerm"
   /\ HearOfTerm(m)
-  /\ role' = [role EXCEPT ![m.to] = Follower(Nobody)]
+  /\ role' = IF IsNewTerm(m) THEN [role EXCEPT ![m.to] = Follower(Nobody)] ELSE role
   /\ React(m, NewTermRecord(m), <<>>)
   /\ UNCHANGED <<log, commitIndex>>
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
-(*                                Timers                                   *)
+(*                                  Timers                                 *)
 (*                                                                         *)
-(* Asynchronous timers fire whenever they are set.  Accurate ones fire     *)
-(* only at rest: where no message can arrive and nothing is left to flush, *)
-(* so that they are longer than all that is on its way.                    *)
+(* Before stabilisation, a timer fires at any moment.  Afterwards it fires *)
+(* only at rest: while no message can arrive and no record is pending.     *)
 (***************************************************************************)
-HasAccurateTimers == Timers = "accurate" \/ stable
-
-AtRest ==
-  /\ \A i \in Servers : pending[i] = <<>>
-  /\ \A m \in Deliverable : m.to \notin up
+AtRest == Deliverable = {} /\ \A i \in Servers : pending[i] = <<>>
 
 (***************************************************************************)
 (* Whoever does not lead waits for a leader.  The heartbeats of one start  *)
 (* the election timers of its term anew, and those of earlier ones (5.2):  *)
-(* if they are accurate they do not fire.                                  *)
+(* after stabilisation, they do not fire.                                  *)
 (***************************************************************************)
-IsHeartened(i) ==
-  Heartbeats /\ \E j \in up \ {i} : Leads(j) /\ currentTerm[j] >= currentTerm[i]
+IsHeartened(i) == \E j \in up \ {i} : Leads(j) /\ currentTerm[j] >= currentTerm[i]
 
-WaitsInVain(i) ==
-  i \in up /\ ~Leads(i) /\ currentTerm[i] < TermsInAll /\ ~IsHeartened(i)
+WaitsInVain(i) == i \in up /\ ~Leads(i) /\ ~IsHeartened(i)
 
 (***************************************************************************)
 (* Time-outs of random length let one server campaign at a time, and each  *)
@@ -639,13 +501,12 @@ Turn ==
   IN  IF later # {} THEN Min(later) ELSE Min(waiting)
 
 ElectionTimesOut(i) ==
-  IF HasAccurateTimers THEN AtRest /\ WaitsInVain(i) /\ i = Turn
-                       ELSE ~Leads(i) /\ currentTerm[i] < TermsMax
+  IF stable THEN AtRest /\ WaitsInVain(i) /\ i = Turn
+            ELSE /\ i \in up /\ ~Leads(i) /\ currentTerm[i] < TermsMax
+                 /\ i \in IF currentTerm[i] = 0 THEN FirstCandidates
+                                                ELSE LaterCandidates
 
-HeartbeatTimesOut(i) ==
-  /\ Heartbeats
-  /\ Leads(i)
-  /\ HasAccurateTimers \/ Timers = "campaigns" => AtRest
+HeartbeatTimesOut(i) == Leads(i) /\ IF stable THEN AtRest ELSE Heartbeats
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
@@ -702,35 +563,26 @@ Said(i, r, these) ==
   IN  TellCommitted(i) \o Concat(Map(to, Others(i)))
 
 (***************************************************************************)
-(* A client proposes a command to a server that leads, or has led.  A      *)
-(* leader takes it, and does not wait for its disk: it sends it meanwhile, *)
-(* and counts itself when it is durable (thesis 10.2.1).  Whoever hands    *)
-(* over takes none.                                                        *)
+(* A leader takes a command unless its log has it already.  It does not    *)
+(* wait for its disk: it sends the entry meanwhile, and counts itself when *)
+(* the entry is durable (thesis 10.2.1).  Other servers ignore the         *)
+(* request.                                                                *)
 (***************************************************************************)
-NextCommand == Cardinality({c \in Commands : proposed[c] > 0}) + 1
-
-Propose(i) ==
-  LET entry == [term |-> currentTerm[i], val |-> NextCommand]
-      r == IF Buffered
-             THEN role[i]
-             ELSE [role[i] EXCEPT !.matchIndex[i] = Len(log[i]) + 1]
-      asked == [proposed EXCEPT ![NextCommand] = @ + 1]
-      ask(written, said) == WriteAndSay(i, links, written, said, asked)
-  IN  /\ TakesInput(i)
-      /\ NextCommand \in Commands
-      /\ \E t \in Terms : i \in elected[t]
-      /\ UNCHANGED <<up, transfers, time, faults>>
-      /\ IF Leads(i) /\ ~role[i].transfer.isAsked
+Propose(m) ==
+  LET i == m.to
+      entry == [term |-> currentTerm[i], val |-> m.val]
+      r == IF LostWrites = "none"
+             THEN [role[i] EXCEPT !.matchIndex[i] = Len(log[i]) + 1]
+             ELSE role[i]
+  IN  /\ m.type = "Propose"
+      /\ IF Leads(i) /\ \A e \in Range(log[i]) : e.val # m.val
            THEN /\ log' = [log EXCEPT ![i] = Append(@, entry)]
                 /\ UNCHANGED <<currentTerm, votedFor>>
                 /\ Proceed(i, r)
-                /\ ask(<<Lazy(AppendRecord(Len(log[i]), <<entry>>))>>,
-                       Said(i, r, {}))
+                /\ React(m, <<Lazy(AppendRecord(Len(log[i]), <<entry>>))>>,
+                         Said(i, r, {}))
            ELSE /\ UNCHANGED knowledge
-                /\ ask(<<>>, <<[type |-> "Refused", val |-> NextCommand,
-                                leader |-> IF role[i].state = "follower"
-                                             THEN role[i].leader
-                                             ELSE Nobody]>>)
+                /\ React(m, <<>>, <<>>)
 
 (***************************************************************************)
 (* Whether a server has the entry of this index and term, as the one       *)
@@ -765,7 +617,7 @@ TakeEntries(m) ==
       after == IF conflicts = {} THEN Len(log[i]) ELSE Min(conflicts) - 1
       new == SubSeq(m.entries, after - before + 1, Len(m.entries))
       append == IF new = <<>> THEN <<>> ELSE <<Forced(AppendRecord(after, new))>>
-  IN  /\ Receives(m, "AppendEntries")
+  IN  /\ m.type = "AppendEntries"
       /\ HearOfTerm(m)
       /\ CASE m.term < currentTerm[i] ->
                 /\ UNCHANGED <<log, commitIndex, role>>
@@ -790,7 +642,7 @@ HearOfCommit(m) ==
   LET i == m.to
       last == m.lastLogIndex
       agrees == HasEntry(i, last, m.lastLogTerm)
-  IN  /\ Receives(m, "Commit")
+  IN  /\ m.type = "Commit"
       /\ HearOfTerm(m)
       /\ UNCHANGED log
       /\ CASE m.term < currentTerm[i] ->
@@ -824,34 +676,19 @@ Agrees(r, j, index) ==
 Heard(r, j) == IF CheckQuorum > 0 THEN [r EXCEPT !.heard = @ \union {j}] ELSE r
 
 (***************************************************************************)
-(* A leader that hands over does so to a server that has all of its log    *)
-(* (thesis 3.10).                                                          *)
-(***************************************************************************)
-HandsOver(r, i, j) ==
-  /\ r.transfer.isAsked
-  /\ r.transfer.to \in {Nobody, j}
-  /\ r.matchIndex[j] = Len(log[i])
-
-HandedOver(r, i, j) ==
-  IF HandsOver(r, i, j) THEN [r EXCEPT !.transfer.to = j] ELSE r
-
-(***************************************************************************)
-(* The leader hears of that.  Whom it has probed it tells at once how far  *)
-(* it has committed; and whoever is to take over, that it may.             *)
+(* The leader hears of that.  If it has probed the follower, it says at    *)
+(* once how far it has committed.                                          *)
 (***************************************************************************)
 CountAppended(m) ==
   LET i == m.to
       isLed == m.term = currentTerm[i] /\ Leads(i)
-      agreed == Heard(Agrees(role[i], m.from, m.matched), m.from)
-      r == HandedOver(agreed, i, m.from)
-      told == IF HandsOver(agreed, i, m.from)
-                THEN <<TimeoutNow(i, m.from)>> ELSE <<>>
-  IN  /\ Receives(m, "Appended")
+      r == Heard(Agrees(role[i], m.from, m.matched), m.from)
+  IN  /\ m.type = "Appended"
       /\ ~IsNewTerm(m)
       /\ UNCHANGED <<currentTerm, votedFor, log>>
       /\ IF isLed
            THEN /\ Proceed(i, r)
-                /\ React(m, <<>>, Said(i, r, role[i].probing \ r.probing) \o told)
+                /\ React(m, <<>>, Said(i, r, role[i].probing \ r.probing))
            ELSE /\ UNCHANGED <<commitIndex, role>>
                 /\ React(m, <<>>, <<>>)
 
@@ -872,7 +709,7 @@ BackOff(m) ==
       same == {n \in 1..(m.rejected - 1) : log[i][n].term = m.conflict}
       agreesPerhaps == IF same = {} THEN m.first ELSE Max(same) + 1
       next == Max({r.matchIndex[j] + 1, Min({agreesPerhaps, m.rejected})})
-  IN  /\ Receives(m, "NotAppended")
+  IN  /\ m.type = "NotAppended"
       /\ ~IsNewTerm(m)
       /\ UNCHANGED <<currentTerm, votedFor, log, commitIndex>>
       /\ IF isLed /\ isAbout /\ m.rejected > r.matchIndex[j]
@@ -888,54 +725,25 @@ BackOff(m) ==
 (* A leader says that it leads, and how far it has committed.  By the      *)
 (* answer it learns whether something was lost.  If no quorum has answered *)
 (* for too long, it steps down (thesis 6.2): otherwise it might keep       *)
-(* others from electing a leader that hears them.  If nobody has taken     *)
-(* over from it for as long, it gives that up (thesis 3.10).               *)
+(* others from electing a leader that hears them.                          *)
 (***************************************************************************)
 Beat(i, j) ==
   AppendEntries(i, j, role[i].nextIndex[j], role[i].nextIndex[j] - 1)
-
-NextTransfer(transfer) ==
-  LET heartbeats == transfer.heartbeats + 1
-  IN  IF transfer.isAsked /\ heartbeats < Max({1, CheckQuorum})
-        THEN [transfer EXCEPT !.heartbeats = heartbeats] ELSE NoTransfer
 
 Heartbeat(i) ==
   LET isHeard == IsQuorum(role[i].heard \union {i})
       unanswered ==
         IF isHeard THEN 0 ELSE Min({role[i].unanswered + 1, CheckQuorum})
       stepsDown == CheckQuorum > 0 /\ unanswered >= CheckQuorum
-      transfer == NextTransfer(role[i].transfer)
-  IN  /\ TakesInput(i)
-      /\ HeartbeatTimesOut(i)
+  IN  /\ HeartbeatTimesOut(i)
       /\ UNCHANGED <<currentTerm, votedFor, log, commitIndex, campaigned>>
       /\ role' = [role EXCEPT ![i] =
-           CASE CheckQuorum = 0 -> [role[i] EXCEPT !.transfer = transfer]
+           CASE CheckQuorum = 0 -> @
              [] stepsDown -> Follower(Nobody)
              [] OTHER -> [role[i] EXCEPT !.heard = IF isHeard THEN {} ELSE @,
-                                         !.unanswered = unanswered,
-                                         !.transfer = transfer]]
+                                         !.unanswered = unanswered]]
       /\ Act(i, <<>>, IF stepsDown THEN <<>>
                                    ELSE Map(LAMBDA j : Beat(i, j), Others(i)))
-
-(***************************************************************************)
-(* Somebody asks a server that has led to hand over, to server j or to any *)
-(* that has the whole log (thesis 3.10).  While it does it takes no        *)
-(* commands.                                                               *)
-(***************************************************************************)
-Transfer(i, j) ==
-  LET begins == Leads(i) /\ ~role[i].transfer.isAsked /\ Others(i) # <<>>
-  IN  /\ TakesInput(i)
-      /\ transfers < TransfersMax
-      /\ \E t \in Terms : i \in elected[t]
-      /\ \A t \in Terms : i \in elected[t] => t < TermsMax
-      /\ transfers' = transfers + 1
-      /\ role' = IF begins
-                   THEN [role EXCEPT ![i].transfer =
-                          [isAsked |-> TRUE, to |-> j, heartbeats |-> 0]]
-                   ELSE role
-      /\ UNCHANGED <<currentTerm, votedFor, log, commitIndex>>
-      /\ UNCHANGED <<up, diskVariables, elected, committed, proposed, time, faults>>
-      /\ Send(links, IF begins THEN Map(LAMBDA k : Beat(i, k), Others(i)) ELSE <<>>)
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
@@ -949,7 +757,7 @@ Transfer(i, j) ==
 FirstEntry(i) == [term |-> currentTerm'[i], val |-> NoOp]
 
 NewLeader(i) ==
-  Leader(Len(log[i]) + 1, IF Buffered THEN 0 ELSE Len(log[i]) + 1, i)
+  Leader(Len(log[i]) + 1, IF LostWrites = "none" THEN Len(log[i]) + 1 ELSE 0, i)
 
 Lead(i) ==
   /\ log' = [log EXCEPT ![i] = Append(@, FirstEntry(i))]
@@ -970,9 +778,8 @@ Campaign(i) ==
   LET hasWon == IsQuorum({i})
       vote == <<Forced(TermRecord(i))>>
   IN  /\ ~PreVoting \/ hasWon
-      /\ TakesInput(i)
       /\ ElectionTimesOut(i)
-      /\ campaigned' = IF HasAccurateTimers THEN i ELSE campaigned
+      /\ campaigned' = IF stable THEN i ELSE campaigned
       /\ currentTerm' = [currentTerm EXCEPT ![i] = @ + 1]
       /\ votedFor' = [votedFor EXCEPT ![i] = i]
       /\ IF hasWon
@@ -989,30 +796,23 @@ Campaign(i) ==
 (***************************************************************************)
 AskBeforeCampaign(i) ==
   /\ PreVoting /\ ~IsQuorum({i})
-  /\ TakesInput(i)
   /\ ElectionTimesOut(i)
-  /\ campaigned' = IF HasAccurateTimers THEN i ELSE campaigned
+  /\ campaigned' = IF stable THEN i ELSE campaigned
   /\ role' = [role EXCEPT ![i] = PreCandidate({i})]
   /\ UNCHANGED <<currentTerm, votedFor, log, commitIndex>>
   /\ Act(i, <<>>, Map(LAMBDA j : RequestPreVote(i, j), Others(i)))
 
 (***************************************************************************)
-(* Whoever hears a leader refuses, and does not come to the term of        *)
-(* whoever asks (thesis 4.2.3, 9.6); unless a leader has told that to ask. *)
+(* A server that hears a leader refuses, and does not adopt the term of    *)
+(* the request (thesis 9.6).                                               *)
 (***************************************************************************)
-Ignores(m) ==
-  /\ HearsLeader(m.to)
-  /\ m.type # "RequestVoteInTransfer"
-  /\ m.type = "RequestPreVote" \/ IgnoresCandidates
+Ignores(m) == HearsLeader(m.to)
 
-RefuseVote(m) ==
-  LET refusal == IF m.type = "RequestVote" THEN Vote(m.to, m.from, FALSE)
-                                           ELSE PreVote(m.to, m.from, FALSE)
-  IN  /\ m.type \in {"RequestVote", "RequestPreVote"}
-      /\ TakesInput(m.to)
-      /\ Ignores(m)
-      /\ UNCHANGED knowledge
-      /\ React(m, <<>>, <<refusal>>)
+RefusePreVote(m) ==
+  /\ m.type = "RequestPreVote"
+  /\ Ignores(m)
+  /\ UNCHANGED knowledge
+  /\ React(m, <<>>, <<PreVote(m.to, m.from, FALSE)>>)
 
 (***************************************************************************)
 (* Others say whether they would vote.  That binds them to nothing.        *)
@@ -1021,7 +821,7 @@ CastPreVote(m) ==
   LET i == m.to
       grants == /\ m.term >= currentTerm[i]
                 /\ IsUpToDate(m.lastLogTerm, m.lastLogIndex, log[i])
-  IN  /\ Receives(m, "RequestPreVote")
+  IN  /\ m.type = "RequestPreVote"
       /\ ~Ignores(m)
       /\ HearOfTerm(m)
       /\ role' = IF IsNewTerm(m)
@@ -1037,7 +837,7 @@ CountPreVote(m) ==
       counts == /\ m.term = currentTerm[i] /\ m.granted
                 /\ role[i].state = "preCandidate"
       votes == role[i].votesGranted \union {m.from}
-  IN  /\ Receives(m, "PreVote")
+  IN  /\ m.type = "PreVote"
       /\ ~IsNewTerm(m)
       /\ UNCHANGED <<log, commitIndex>>
       /\ CASE ~counts ->
@@ -1055,24 +855,6 @@ CountPreVote(m) ==
                          Map(LAMBDA j : RequestVote(i, j), Others(i)))
 
 (***************************************************************************)
-(* Whom the leader of its term has told to take over campaigns at once.    *)
-(* It was told when its log was the leader's, so that it has come to the   *)
-(* term; it may have gone further since.                                   *)
-(***************************************************************************)
-TakeOver(m) ==
-  LET i == m.to
-  IN  /\ Receives(m, "TimeoutNow")
-      /\ UNCHANGED <<log, commitIndex>>
-      /\ IF m.term = currentTerm[i]
-           THEN /\ currentTerm' = [currentTerm EXCEPT ![i] = @ + 1]
-                /\ votedFor' = [votedFor EXCEPT ![i] = i]
-                /\ role' = [role EXCEPT ![i] = Candidate({i})]
-                /\ React(m, <<Forced(TermRecord(i))>>,
-                         Map(LAMBDA j : RequestVoteInTransfer(i, j), Others(i)))
-           ELSE /\ UNCHANGED <<currentTerm, votedFor, role>>
-                /\ React(m, <<>>, <<>>)
-
-(***************************************************************************)
 (* A server votes in its own term, for one candidate, and only for one     *)
 (* whose log is at least as up to date as its own (5.2, 5.4.1).  Term and  *)
 (* vote are durable together, before it answers.                           *)
@@ -1083,9 +865,7 @@ CastVote(m) ==
       mayVote == m.term >= currentTerm[i] /\ voted \in {Nobody, m.from}
       grants == mayVote /\ IsUpToDate(m.lastLogTerm, m.lastLogIndex, log[i])
       vote == IF grants THEN m.from ELSE voted
-  IN  /\ m.type \in {"RequestVote", "RequestVoteInTransfer"}
-      /\ TakesInput(i)
-      /\ ~Ignores(m)
+  IN  /\ m.type = "RequestVote"
       /\ currentTerm' = [currentTerm EXCEPT ![i] = Max({@, m.term})]
       /\ votedFor' = [votedFor EXCEPT ![i] = vote]
       /\ role' = IF IsNewTerm(m)
@@ -1103,7 +883,7 @@ CountVote(m) ==
       counts == /\ m.term = currentTerm[i] /\ m.granted
                 /\ role[i].state = "candidate"
       votes == role[i].votesGranted \union {m.from}
-  IN  /\ Receives(m, "Vote")
+  IN  /\ m.type = "Vote"
       /\ ~IsNewTerm(m)
       /\ UNCHANGED <<currentTerm, votedFor>>
       /\ CASE ~counts ->
@@ -1134,13 +914,13 @@ Flush(i) ==
       r == [role[i] EXCEPT !.matchIndex[i] = Max({@, durable})]
   IN  /\ pending[i] # <<>>
       /\ disk' = [disk EXCEPT ![i] = Apply(@, record)]
-      /\ UNCHANGED <<up, currentTerm, votedFor, log, transfers, time, faults>>
+      /\ UNCHANGED <<up, currentTerm, votedFor, log, time>>
       /\ IF ~oldest.forced /\ Leads(i)
            THEN /\ Proceed(i, r)
-                /\ SayBehind(i, Tail(pending[i]), links, Said(i, r, {}), proposed)
+                /\ SayBehind(i, Tail(pending[i]), {}, Said(i, r, {}))
            ELSE /\ UNCHANGED <<commitIndex, role>>
                 /\ pending' = [pending EXCEPT ![i] = Tail(@)]
-                /\ Hear(i, links, oldest.waiting, proposed)
+                /\ Hear(i, {}, oldest.waiting)
 
 (***************************************************************************)
 (* What a server knows that finds this on its disk.  How far its log is    *)
@@ -1154,53 +934,32 @@ Knows(i, held) ==
   /\ role' = [role EXCEPT ![i] = Follower(Nobody)]
 
 (***************************************************************************)
-(* A crash leaves the disk, and what others have heard.  It may cut short  *)
-(* what its server has just sent: any part of what is in flight goes with  *)
-(* it, in order if the network is.  Where messages are received again and  *)
-(* again, none has to be received.                                         *)
+(* A crash leaves the disk, and the messages that the server has sent.     *)
 (***************************************************************************)
 Crash(i) ==
-  LET mayBeLeft == [j \in Servers |-> MayBeLeft(links[i][j])]
-  IN  /\ i \in up
-      /\ ~stable
-      /\ crashes < CrashesMax
-      /\ Cardinality(Servers \ up) < DownMax
-      /\ up' = up \ {i}
-      /\ crashes' = crashes + 1
-      /\ Knows(i, EmptyDisk)
-      /\ pending' = [pending EXCEPT ![i] = <<>>]
-      /\ UNCHANGED <<disk, history, time, drops>>
-      /\ \E left \in [Servers -> UNION {mayBeLeft[j] : j \in Servers}] :
-           /\ \A j \in Servers : left[j] \in mayBeLeft[j]
-           /\ Send([links EXCEPT ![i] = left], <<>>)
+  /\ i \in up /\ ~stable
+  /\ Cardinality(Servers \ up) < DownMax
+  /\ up' = up \ {i}
+  /\ Knows(i, EmptyDisk)
+  /\ pending' = [pending EXCEPT ![i] = <<>>]
+  /\ UNCHANGED <<disk, messages, history, time>>
 
 (***************************************************************************)
 (* A server comes up again with its disk.                                  *)
 (***************************************************************************)
 Recover(i) ==
-  /\ Recovery /\ i \notin up
+  /\ i \notin up /\ ~stable
   /\ up' = up \union {i}
   /\ Knows(i, disk[i])
-  /\ UNCHANGED <<diskVariables, links, history, time, faults>>
+  /\ UNCHANGED <<diskVariables, messages, history, time>>
 
 (***************************************************************************)
-(* A message is lost for ever, unless it is sent again.                    *)
+(* A message is lost, and cannot arrive unless it is sent again.           *)
 (***************************************************************************)
 Drop(m) ==
-  /\ ~stable
-  /\ drops < DropsMax
-  /\ links' = [links EXCEPT ![m.from][m.to] = Without(@, m)]
-  /\ drops' = drops + 1
-  /\ UNCHANGED <<up, knowledge, diskVariables, history, time, crashes>>
-
-(***************************************************************************)
-(* Faults come to an end, and timers become accurate.  Nobody is told.     *)
-(***************************************************************************)
-Stabilise ==
-  /\ Stabilises /\ ~stable
-  /\ stable' = TRUE
-  /\ UNCHANGED <<up, knowledge, diskVariables, links, history, campaigned,
-                 faults>>
+  /\ Losses /\ ~stable
+  /\ messages' = messages \ {m}
+  /\ UNCHANGED <<up, knowledge, diskVariables, history, time>>
 
 -----------------------------------------------------------------------------
 Init ==
@@ -1212,21 +971,17 @@ Init ==
   /\ role = [i \in Servers |-> Follower(Nobody)]
   /\ disk = [i \in Servers |-> EmptyDisk]
   /\ pending = [i \in Servers |-> <<>>]
-  /\ links = [i \in Servers |-> [j \in Servers |-> Nothing]]
-  /\ elected = [t \in Terms |-> {}]
+  /\ messages = Requests
+  /\ elected = {}
   /\ committed = {}
-  /\ proposed = [c \in Commands |-> 0]
-  /\ transfers = 0
   /\ stable = FALSE
   /\ campaigned = Nobody
-  /\ crashes = 0
-  /\ drops = 0
 
 Next ==
-  \/ \E i \in Servers : Propose(i)
+  \/ \E m \in Deliverable : Propose(m)
   \/ \E i \in Servers : Campaign(i)
   \/ \E i \in Servers : AskBeforeCampaign(i)
-  \/ \E m \in Deliverable : RefuseVote(m)
+  \/ \E m \in Deliverable : RefusePreVote(m)
   \/ \E m \in Deliverable : CastPreVote(m)
   \/ \E m \in Deliverable : CountPreVote(m)
   \/ \E m \in Deliverable : CastVote(m)
@@ -1237,36 +992,39 @@ Next ==
   \/ \E m \in Deliverable : CountAppended(m)
   \/ \E m \in Deliverable : BackOff(m)
   \/ \E i \in Servers : Heartbeat(i)
-  \/ \E i \in Servers : \E j \in (Servers \ {i}) \union {Nobody} : Transfer(i, j)
-  \/ \E m \in Deliverable : TakeOver(m)
   \/ \E i \in Servers : Flush(i)
-  \/ \E i \in Servers : Crash(i)
+  \/ \E i \in MayCrash : Crash(i)
   \/ \E i \in Servers : Recover(i)
-  \/ \E m \in Deliverable : Drop(m)
-  \/ Stabilise
+  \/ \E m \in messages : Drop(m)
 
 Spec == Init /\ [][Next]_vars
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
-(*                               Fairness                                  *)
+(*                        Stabilisation and fairness                       *)
 (*                                                                         *)
-(* Spec lets everything stop at any moment.  To show that something will   *)
-(* happen, one has to assume of some actions that they do not stay enabled *)
-(* for ever without being taken.  Nothing is assumed of crashes, drops,    *)
-(* stabilising and clients: they need not happen.                          *)
+(* Faults end, and the servers that are down stay down.  Each message then *)
+(* arrives once.  In the actor model, any set of the messages in flight    *)
+(* survives this moment.  Here at most one does, because TLC would         *)
+(* otherwise visit every subset.                                           *)
+(*                                                                         *)
+(* No bound applies to the terms.  If no quorum is up, they grow forever,  *)
+(* unless the servers use pre-vote.                                        *)
 (***************************************************************************)
+Stabilise ==
+  /\ ~stable /\ Cardinality(Servers \ up) <= StayDownMax
+  /\ stable' = TRUE
+  /\ messages' \in {{}} \union {{m} : m \in messages}
+  /\ UNCHANGED <<up, knowledge, diskVariables, history, campaigned>>
 
-(***************************************************************************)
-(* A server receives a message of another: all that may come of it.        *)
-(***************************************************************************)
-Receive(i, j) ==
+UnfairSpec == Init /\ [][Next \/ Stabilise]_vars
+
+Receive ==
   \E m \in Deliverable :
-    /\ m.from = i /\ m.to = j
-    /\ CASE m.type = "RequestVote" -> CastVote(m) \/ RefuseVote(m)
-         [] m.type = "RequestVoteInTransfer" -> CastVote(m)
-         [] m.type = "TimeoutNow" -> TakeOver(m)
-         [] m.type = "RequestPreVote" -> CastPreVote(m) \/ RefuseVote(m)
+    /\ stable
+    /\ CASE m.type = "Propose" -> Propose(m)
+         [] m.type = "RequestVote" -> CastVote(m)
+         [] m.type = "RequestPreVote" -> CastPreVote(m) \/ RefusePreVote(m)
          [] m.type = "PreVote" -> CountPreVote(m) \/ StepDown(m)
          [] m.type = "Vote" -> CountVote(m) \/ StepDown(m)
          [] m.type = "AppendEntries" -> TakeEntries(m)
@@ -1275,39 +1033,21 @@ Receive(i, j) ==
          [] m.type = "NotAppended" -> BackOff(m) \/ StepDown(m)
          [] m.type = "StaleTerm" -> StepDown(m)
 
-(***************************************************************************)
-(* A link does not keep all that is on it for ever.                        *)
-(***************************************************************************)
-FairDelivery == \A i, j \in Servers : WF_vars(Receive(i, j))
-
-(***************************************************************************)
-(* Clocks run.  That one campaigns at a time, and each in its turn, makes  *)
-(* the rest: of all campaigns together it is enough that they do not stay  *)
-(* away for ever.                                                          *)
-(***************************************************************************)
 SomebodyCampaigns == \E i \in Servers : Campaign(i) \/ AskBeforeCampaign(i)
 
-FairTimers ==
-  /\ WF_vars(SomebodyCampaigns)
-  /\ \A i \in Servers : WF_vars(Heartbeat(i))
-
 (***************************************************************************)
-(* A disk gets its work done, if its server stays up.                      *)
+(* Messages arrive, timers fire, and disks sync.  A timer needs strong     *)
+(* fairness, because the messages of another timer disable it for a while. *)
+(* The servers campaign in turn, so their elections need only one          *)
+(* assumption.                                                             *)
 (***************************************************************************)
-FairFlushes == \A i \in Servers : WF_vars(Flush(i))
-
-(***************************************************************************)
-(* A server that has crashed is restarted at last: somebody sees to it.    *)
-(***************************************************************************)
-FairRecovery == \A i \in Servers : WF_vars(Recover(i))
-
 Fairness ==
-  /\ FairDelivery
-  /\ FairTimers
-  /\ FairFlushes
-  /\ FairRecovery
+  /\ WF_vars(Receive)
+  /\ SF_vars(SomebodyCampaigns)
+  /\ \A i \in Servers : SF_vars(Heartbeat(i))
+  /\ \A i \in Servers : WF_vars(Flush(i))
 
-FairSpec == Spec /\ Fairness
+FairSpec == UnfairSpec /\ Fairness
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
@@ -1317,7 +1057,7 @@ FairSpec == Spec /\ Fairness
 (***************************************************************************)
 (* At most one server leads a term (Figure 3, 5.2).                        *)
 (***************************************************************************)
-ElectionSafety == \A t \in Terms : Cardinality(elected[t]) <= 1
+ElectionSafety == \A e, other \in elected : e.term = other.term => e = other
 
 (***************************************************************************)
 (* The log of each server: what it knows, or will know when it comes up    *)
@@ -1363,10 +1103,8 @@ ReplicasAgree ==
 (* Whatever a server has answered is on its disk: votes, and entries of    *)
 (* the answer's term.  In a later term they may have been replaced.        *)
 (***************************************************************************)
-InFlight == UNION {OnLink(links[i][j]) : i, j \in Servers}
-
 AnswersAreDurable ==
-  \A m \in InFlight :
+  \A m \in messages \ Requests :
     LET held == disk[m.from]
         isOfItsTerm == held.currentTerm = m.term
     IN  /\ held.currentTerm >= m.term
@@ -1391,30 +1129,24 @@ AllIsSentAhead ==
       \/ Len(role[i].inFlight[j]) = InFlightMax
 
 TypeOK ==
-  LET termsAndZero == 0..TermsInAll
-      candidates == Servers \union {Nobody}
+  LET candidates == Servers \union {Nobody}
   IN  /\ up \subseteq Servers
-      /\ currentTerm \in [Servers -> termsAndZero]
+      /\ currentTerm \in [Servers -> Nat]
       /\ votedFor \in [Servers -> candidates]
-      /\ \A i \in Servers : log[i] \in Seq(Entry) /\ Len(log[i]) <= IndexMax
-      /\ commitIndex \in [Servers -> 0..IndexMax]
+      /\ \A i \in Servers : log[i] \in Seq(Entry)
+      /\ commitIndex \in [Servers -> Nat]
       /\ \A i \in Servers : role[i] \in Role
-      /\ disk \in [Servers -> [currentTerm : termsAndZero,
-                               votedFor : candidates, log : Seq(Entry)]]
+      /\ disk \in [Servers -> [currentTerm : Nat, votedFor : candidates,
+                               log : Seq(Entry)]]
       /\ \A i \in Servers : \A n \in DOMAIN pending[i] :
            /\ pending[i][n].record \in Record
            /\ pending[i][n].forced \in BOOLEAN
-           /\ Range(pending[i][n].waiting) \subseteq Message \union Output
-      /\ \A i, j \in Servers : \A m \in OnLink(links[i][j]) :
-           m \in Message /\ m.from = i /\ m.to = j /\ i # j
-      /\ elected \in [Terms -> SUBSET Servers]
-      /\ committed \subseteq [index : 1..IndexMax, term : Terms, by : Terms]
-      /\ proposed \in [Commands -> Nat]
-      /\ transfers \in 0..TransfersMax
+           /\ \A s \in Range(pending[i][n].waiting) : s \in Message \/ s \in Output
+      /\ \A m \in messages : m \in Message /\ m.from # m.to
+      /\ \A e \in elected : e \in [term : Terms, server : Servers]
+      /\ \A o \in committed : o \in [index : Indexes, term : Terms, by : Terms]
       /\ stable \in BOOLEAN
       /\ campaigned \in candidates
-      /\ crashes \in 0..CrashesMax
-      /\ drops \in 0..DropsMax
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
@@ -1444,36 +1176,26 @@ CommitsGrow ==
 
 -----------------------------------------------------------------------------
 (***************************************************************************)
-(*                               Liveness                                  *)
+(*                                 Liveness                                *)
 (*                                                                         *)
-(* Whatever happened before faults ended, if there are terms enough.       *)
+(* If a quorum is up, all running servers come to have the term and the    *)
+(* log of one leader, and commit that whole log.                           *)
 (***************************************************************************)
-
-(***************************************************************************)
-(* Once faults end, all that are up come to follow one leader, for good.   *)
-(***************************************************************************)
-AllFollowOne ==
+IsSettled ==
   \E i \in up :
     /\ Leads(i)
-    /\ \A j \in up \ {i} :
-         role[j] = Follower(i) /\ currentTerm[j] = currentTerm[i]
+    /\ \A j \in up : /\ currentTerm[j] = currentTerm[i]
+                     /\ log[j] = log[i]
+                     /\ commitIndex[j] = Len(log[i])
 
-LeadsForGood == <>[](stable => AllFollowOne)
+QuorumIsUp == Cardinality(up) > Cardinality(Servers \ up)
 
-(***************************************************************************)
-(* Once faults end, whoever is up comes to have what is committed.         *)
-(***************************************************************************)
-Lags(i) == i \in up /\ \E o \in committed : o.index > commitIndex[i]
-
-CatchesUp == \A i \in Servers : (stable /\ Lags(i)) ~> ~Lags(i)
+Settles == <>[](stable /\ QuorumIsUp => IsSettled)
 
 (***************************************************************************)
-(* Once faults end, what a leader has taken is committed by all that are   *)
-(* up, or it leads no longer.                                              *)
+(* This property is violated if a majority may stay down.                  *)
 (***************************************************************************)
-AllHaveItsLog(i) == \A j \in up : commitIndex[j] = Len(log[i])
+SomebodyLeads == \E i \in up : Leads(i)
 
-Commits ==
-  \A i \in Servers :
-    (stable /\ Leads(i) /\ ~AllHaveItsLog(i)) ~> (Leads(i) => AllHaveItsLog(i))
+LeadsWithoutQuorum == <>[](stable => SomebodyLeads)
 =============================================================================

@@ -2,8 +2,7 @@
 //!
 //! A single proposer needs one ballot, plus another after each crash. Two proposers can pre-empt
 //! each other until they reach any bound on ballots. `BALLOT_DECIDES` therefore requires only that
-//! each ballot leads to a decision or to a higher ballot. `specs/paxos/Paxos.tla` has the same
-//! properties.
+//! each ballot leads to a decision or to a higher ballot.
 
 use quorate::paxos::State;
 use quorate_checker::{Claimed, Fairness, Property, Strength};

@@ -17,10 +17,14 @@ use libtest_mimic::{Arguments, Failed, Trial};
 mod actor_fairness;
 mod atomic_commit;
 mod counts;
+mod deliveries;
 mod graph;
 mod instance;
 mod liveness;
+mod membership;
+mod paxos;
 mod quorum_registers;
+mod raft;
 mod removal;
 mod script;
 mod spec;
@@ -35,7 +39,10 @@ mod walk;
 
 use graph::{Graph, States, difference};
 use instance::{Instance, folder, instances};
+use membership::MembershipSpec;
+use paxos::PaxosSpec;
 use quorum_registers::QuorumRegistersSpec;
+use raft::RaftSpec;
 use spec::{Changed, Spec};
 use three_phase_commit::ThreePhaseCommitSpec;
 use two_phase_commit::TwoPhaseCommitSpec;
@@ -82,6 +89,9 @@ fn main() -> ExitCode {
     trials.extend(script::trials(&tlc));
     trials.extend(trials_of::<TwoPhaseCommitSpec>(&tlc));
     trials.extend(trials_of::<ThreePhaseCommitSpec>(&tlc));
+    trials.extend(trials_of::<PaxosSpec>(&tlc));
+    trials.extend(trials_of::<RaftSpec>(&tlc));
+    trials.extend(trials_of::<MembershipSpec>(&tlc));
     trials.extend(trials_of::<QuorumRegistersSpec>(&tlc));
     trials.extend(actor_fairness::trials(&tlc));
     libtest_mimic::run(&arguments, trials).exit_code()

@@ -1,40 +1,28 @@
-//! A state of the model as the spec has it: a value for each variable of `Paxos.tla`.
-//!
-//! Nothing is left out. What each proposer proposes, which is a constant of the spec, is checked.
+//! `Paxos.tla` and the actor model of Paxos.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use quorate::paxos::{
-    Acceptor, Ballot, Durable, Learner, Message, Output, Progress, Proposer, Record, State, Timer,
-    Vote,
+    Acceptor, Ballot, Durable, Learner, Message, Output, Progress, Proposer, Record, Request,
+    State as Memory, Vote,
 };
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate_checker::{Condition, Fairness, Property, Strength};
-use quorate_models::paxos::application::{self, Clients};
-use quorate_models::paxos::bounded_liveness::{self, ALL_LEARN, BALLOT_DECIDES};
-use quorate_models::paxos::mutants::{MutatedPaxos, unmutated};
-use quorate_models::paxos::parameters::Parameters;
-use quorate_models::paxos::properties::{
-    AGREEMENT, ANSWERS_ARE_DURABLE, CHOSEN_ONCE, HIGHER_BALLOTS, LEARNED_IS_CHOSEN,
-    ONE_VALUE_A_BALLOT, RECOVERY_READS_BACK, VALIDITY, chosen, properties,
-};
-use quorate_models::paxos::{self, model};
-use quorate_system::framework::{Framework, RequestOrder};
-use quorate_system::{Envelope, System, SystemState};
+use quorate_actors::adapter::{self, Code, MessageOf};
+use quorate_actors::paxos::{Chosen, Paxos, QuorumSizes, Size, check};
+use quorate_checker::Liveness;
+use quorate_checker::check::AnyModel;
+use quorate_engine::search::actors::erased::Action;
+use stateright::actor::Id;
 
-use super::environment::environment;
-use super::fairness::{Per, fair, timers};
+use super::deliveries::may_arrive;
 use super::instance::Instance;
-use super::spec::{self, Changed, Named, Spec};
-use super::translator::Translator;
+use super::spec::{Changed, Named, Spec, named};
+use super::state::{State, Variables};
+use super::translator::{Translator, process};
 use super::value::{Fields, Value, process_id};
 
-type Protocol = MutatedPaxos;
-
-type Model = paxos::Model<Protocol>;
-
-type ModelState = SystemState<Protocol, Clients>;
+/// A property that the model does not claim, so that the checkers also agree on a violation.
+const WITHOUT_QUORUM: &str = "a proposal leads to a decision, even without a quorum";
 
 /// `Paxos.tla`.
 pub struct PaxosSpec;
@@ -43,30 +31,29 @@ impl Spec for PaxosSpec {
     const NAME: &'static str = "Paxos";
 
     const MATTERS_IN: &'static [(&'static str, &'static str)] = &[
-        ("Propose", "one"),
-        ("Campaign", "one-buffered"),
-        ("CountPromise", "one"),
+        ("Propose", "lossy"),
+        ("Campaign", "rounds"),
+        ("CountPromise", "lossy"),
         ("GiveUp", "rounds"),
-        ("Resend", "live-lossy"),
-        ("Phase1b", "one"),
-        ("Phase2b", "one"),
-        ("CountVote", "one"),
-        ("Learn", "one"),
-        ("Inquire", "inquiring"),
-        ("Answer", "inquiring"),
-        ("Flush", "one-buffered"),
-        ("Crash", "one-buffered"),
-        ("Recover", "one-buffered"),
-        ("Drop", "live-lossy"),
+        ("Resend", "lossy"),
+        ("Phase1b", "lossy"),
+        ("Phase2b", "lossy"),
+        ("CountVote", "lossy"),
+        ("Learn", "lossy"),
+        ("Inquire", "restarts"),
+        ("Answer", "restarts"),
+        ("Flush", "live-one"),
+        ("Crash", "live-one"),
+        ("Recover", "live-one"),
+        ("Drop", "lossy"),
     ];
 
     const FAIRNESS_MATTERS_IN: &'static [(&'static str, &'static str, &'static str)] = &[
-        ("Receive", "live-one", "AllLearn"),
-        ("Campaign", "live-one", "AllLearn"),
-        ("Resend", "live-lossy", "AllLearn"),
-        ("Inquire", "large-live-inquiring", "AllLearn"),
-        ("Flush", "live-buffered", "AllLearn"),
-        ("Recover", "live-one", "AllLearn"),
+        ("Receive", "live-one", "Decides"),
+        ("Campaign", "live-one", "Decides"),
+        ("Resend", "live-one", "Decides"),
+        ("Inquire", "live-one", "Learns"),
+        ("Flush", "live-one", "Decides"),
     ];
 
     const CHANGED: &'static [Changed] = &[
@@ -89,18 +76,18 @@ impl Spec for PaxosSpec {
         Changed::without("a campaign's being above what it has heard of")
             .replaces("NextBallot(p, Max(lastTried[p], progress[p].heard))")
             .by("NextBallot(p, lastTried[p])")
-            .differs_in("large-four-ballots"),
+            .differs_in("four-ballots"),
         Changed::without("preferring the vote in the highest ballot")
             .replaces("IF m.vote.bal > k.adopted.bal THEN m.vote")
             .by("IF k.adopted = NoVote THEN m.vote")
-            .differs_in("large-adopting"),
+            .differs_in("adopting"),
         Changed::without("giving up in phase 2")
             .replaces("progress[p].status \\in {\"trying\", \"polling\"}\n  IN")
             .by("progress[p].status = \"trying\"\n  IN")
             .differs_in("rounds"),
         Changed::without("accepting's being a promise")
-            .replaces("IN  /\\ Receives(m, \"Accept\")\n      /\\ maxBal' = [maxBal EXCEPT ![a] = Max(@, m.bal)]")
-            .by("IN  /\\ Receives(m, \"Accept\")\n      /\\ UNCHANGED maxBal")
+            .replaces("IN  /\\ m.type = \"Accept\"\n      /\\ maxBal' = [maxBal EXCEPT ![a] = Max(@, m.bal)]")
+            .by("IN  /\\ m.type = \"Accept\"\n      /\\ UNCHANGED maxBal")
             .differs_in("one"),
         Changed::without("counting votes of one ballot only")
             .replaces("next[a] = next[m.from]}")
@@ -109,96 +96,79 @@ impl Spec for PaxosSpec {
         Changed::without("telling whoever still asks acceptors")
             .replaces("React(m, <<>>, <<Decision(l, Owner(m.bal), outcome[l])>>)")
             .by("React(m, <<>>, <<>>)")
-            .differs_in("bag"),
-        Changed::without("what waits for any record")
-            .replaces("i \\in IF Duplicates THEN 1..last ELSE {last}")
-            .by("i \\in {last}")
-            .differs_in("buffered-inquiring"),
-        Changed::without("what waits for the last record only")
-            .replaces("i \\in IF Duplicates THEN 1..last ELSE {last}")
-            .by("i \\in 1..last")
-            .differs_in("bag-buffered"),
+            .differs_in("lossy"),
     ];
 
-    type Model = Model;
+    const STEPS: &'static [&'static str] = &["Refines"];
 
-    fn model(instance: &Instance) -> Model {
-        let parameters = parameters(instance);
-        model(&parameters, unmutated(&parameters)).model
+    fn check(instance: &Instance) -> Box<dyn AnyModel> {
+        assert_eq!(instance.count("Learners"), 1, "the model has one learner");
+        let roles = Rendering::of(instance);
+        let count = |name| u8::try_from(instance.count(name)).expect("few processes");
+        let ballots = instance.number("BallotsMax");
+        let quorums = QuorumSizes::new(instance.number("Quorum1"), instance.number("Quorum2"));
+        let mut size = Size::default();
+        size.proposers = count("Proposers");
+        size.acceptors = count("Acceptors");
+        size.quorums = Some(quorums);
+        size.ballots = ballots.div_ceil(size.proposers);
+        size.early_timers = instance.flag("Inquiries");
+        size.lost_writes = instance.lost_writes();
+        let mut check = check(size, Code::default());
+        if instance.properties == ["DecidesWithoutQuorum"] {
+            let decides = Liveness::eventually_always(WITHOUT_QUORUM, |running| {
+                running.iter().all(|(_, state)| !is_undecided(state))
+            });
+            let acceptors = roles.acceptors.clone().map(usize::from);
+            check = check.liveness(decides.tolerating(acceptors.len(), acceptors));
+        }
+        // `size.ballots` counts whole rounds, and the last one may be incomplete here.
+        Box::new(check.bound(move |state| match state {
+            Memory::Proposer(it) => roles.number(it.ballot()) <= ballots.into(),
+            Memory::Acceptor(_) | Memory::Learner(_) => true,
+        }))
     }
 
-    fn render(instance: &Instance, state: &spec::State<Self>) -> BTreeMap<String, Value> {
-        Rendering::of(instance).state(instance, state)
+    fn allows(instance: &Instance, action: &Action) -> bool {
+        let Action::Deliver { src, dst, msg } = action else {
+            return true;
+        };
+        let adapter::Message::Peer(message) = msg.revealed::<MessageOf<Paxos>>() else {
+            return true;
+        };
+        let (spec, from, to) = (Rendering::of(instance), process(*src), process(*dst));
+        may_arrive(
+            instance,
+            spec.message(from, to, message),
+            spec.id(from),
+            spec.id(to),
+        )
     }
 
-    fn invariants() -> Vec<Named<Property<Model>>> {
-        let names = [
-            ("Agreement", AGREEMENT),
-            ("Validity", VALIDITY),
-            ("OneIsChosen", CHOSEN_ONCE),
-            ("HigherBallotsProposeIt", HIGHER_BALLOTS),
-            ("OneValueABallot", ONE_VALUE_A_BALLOT),
-            ("AnswersAreDurable", ANSWERS_ARE_DURABLE),
-            ("LearnedIsChosen", LEARNED_IS_CHOSEN),
-            ("RecoveryReadsBack", RECOVERY_READS_BACK),
-        ];
-        // Where messages stay all of these are claimed.
-        spec::named(names, properties(&Parameters::default()))
+    fn render(instance: &Instance, state: &State<'_>) -> Variables {
+        Rendering::of(instance).state(state)
     }
 
-    fn steps() -> Vec<Named<Property<Model>>> {
-        let refines = Condition::every_step(|model: &Model, state: &ModelState, _, next| {
-            let values = |state| -> BTreeSet<_> {
-                let chosen = chosen(model, state).into_iter();
-                chosen.map(|(_, value)| value).collect()
-            };
-            let (before, after) = (values(state), values(next));
-            after == before || before.is_empty() && after.len() == 1
-        });
-        vec![Named {
-            name: "Refines",
-            of_model: Property::holds("each step chooses the first value, or none", refines),
-        }]
+    fn safety(_: &Instance) -> Vec<Named> {
+        named(&[("Agreement", "agreement"), ("Validity", "validity")])
     }
 
-    fn claims(instance: &Instance) -> Vec<Named<Property<Model>>> {
-        let names = [("AllLearn", ALL_LEARN), ("BallotDecides", BALLOT_DECIDES)];
-        spec::named(names, bounded_liveness::claims(&parameters(instance)))
-    }
-
-    fn fairness() -> Vec<Named<Fairness<Model>>> {
-        let weak = |name, selects| fair(name, timers(Strength::Weak, Per::Timer, selects));
-        vec![
-            fair("Receive", System::deliveries()),
-            weak("Campaign", |it| *it == Timer::Campaign),
-            weak("Resend", |it| *it == Timer::Resend),
-            weak("Inquire", |it| *it == Timer::Inquire),
-            fair("Flush", System::flushes()),
-            fair("Recover", System::recoveries()),
-        ]
+    fn liveness(_: &Instance) -> Vec<Named> {
+        named(&[
+            ("Decides", "a proposed value leads to a decision"),
+            ("Survives", "one running proposer is enough"),
+            ("Learns", "a chosen value is learned"),
+            ("DecidesWithoutQuorum", WITHOUT_QUORUM),
+        ])
     }
 }
 
-/// The same instance of the model.
-fn parameters(instance: &Instance) -> Parameters {
-    let parameters = Parameters {
-        framework: Framework::System,
-        proposers: instance.count("Proposers"),
-        acceptors: instance.count("Acceptors"),
-        learners: instance.count("Learners"),
-        ballots: instance.number("BallotsMax").into(),
-        phase_1: instance.number("Quorum1").into(),
-        phase_2: instance.number("Quorum2").into(),
-        inquiries: instance.flag("Inquiries"),
-        forgets_spent: instance.has_view(),
-        reads: 0,
-        requests: RequestOrder::Orderly,
-        symmetry: false,
-        environment: environment(instance),
-        ..Parameters::default()
+/// Whether this is a proposer that has a proposal, but knows no decision.
+fn is_undecided(state: &Memory<char>) -> bool {
+    let Memory::Proposer(proposer) = state else {
+        return false;
     };
-    instance.assert_valid(parameters.validate());
-    parameters
+    !matches!(proposer.progress, Progress::Idle | Progress::Decided { .. })
 }
 
 /// Who has which role.
@@ -219,21 +189,21 @@ impl Rendering {
         }
     }
 
-    fn state(&self, instance: &Instance, state: &ModelState) -> BTreeMap<String, Value> {
+    fn state(&self, state: &State<'_>) -> Variables {
         // What a process that is down knows is what it knew before it first started.
-        let knows = |id: ProcessId| state.processes[id.index()].state().cloned();
+        let knows = |id: ProcessId| state.memory::<Memory<char>>(Id::from(id.index())).cloned();
         let proposer = |id| match knows(id) {
-            Some(State::Proposer(proposer)) => proposer,
+            Some(Memory::Proposer(proposer)) => proposer,
             None => Proposer::default(),
             other => panic!("{id:?} is no proposer: {other:?}"),
         };
         let acceptor = |id| match knows(id) {
-            Some(State::Acceptor(acceptor)) => acceptor,
+            Some(Memory::Acceptor(acceptor)) => acceptor,
             None => Acceptor::default(),
             other => panic!("{id:?} is no acceptor: {other:?}"),
         };
         let learner = |id| match knows(id) {
-            Some(State::Learner(learner)) => learner,
+            Some(Memory::Learner(learner)) => learner,
             None => Learner::default(),
             other => panic!("{id:?} is no learner: {other:?}"),
         };
@@ -252,13 +222,7 @@ impl Rendering {
                 Learner::Counting(_) => None,
             },
         };
-        let told = |id| {
-            let all = state.view.chosen.iter();
-            Value::set(
-                all.filter(|(by, _)| *by == id)
-                    .map(|(_, told)| value(*told)),
-            )
-        };
+        let told = state.history::<Chosen>().iter().map(|it| self.value(*it));
         let variables = [
             (
                 "lastTried",
@@ -283,48 +247,59 @@ impl Rendering {
             ),
             (
                 "outcome",
-                each(informed(), |id| outcome(id).map_or(NOTHING, value)),
+                each(informed(), |id| {
+                    outcome(id).map_or(NOTHING, |it| self.value(it))
+                }),
             ),
-            ("told", each(informed(), told)),
+            ("told", Value::set(told)),
+            ("stable", false.into()),
         ];
-        self.variables(instance, state, variables)
+        self.variables(state, variables)
+    }
+
+    /// The model proposes A, B and so on, and the spec counts down to 1.
+    fn value(&self, letter: char) -> Value {
+        (u64::from(self.proposers.end) - (u64::from(letter) - u64::from('A'))).into()
     }
 
     /// A ballot's number.
-    fn ballot(&self, ballot: Option<Ballot>) -> Value {
+    fn number(&self, ballot: Option<Ballot>) -> u64 {
         let Some(Ballot { round, proposer }) = ballot else {
-            return NOTHING;
+            return 0;
         };
-        let proposers = u64::from(self.proposers.end);
-        ((round - 1) * proposers + u64::from(proposer.0) + 1).into()
+        (round - 1) * u64::from(self.proposers.end) + u64::from(proposer.0) + 1
+    }
+
+    fn ballot(&self, ballot: Option<Ballot>) -> Value {
+        self.number(ballot).into()
     }
 
     /// The ballot of a vote, and the value.
-    fn vote(&self, vote: Option<Vote<application::Value>>) -> (Value, Value) {
+    fn vote(&self, vote: Option<Vote<char>>) -> (Value, Value) {
         match vote {
-            Some((ballot, voted)) => (self.ballot(Some(ballot)), value(voted)),
+            Some((ballot, voted)) => (self.ballot(Some(ballot)), self.value(voted)),
             None => (NOTHING, NOTHING),
         }
     }
 
-    fn vote_record(&self, vote: Option<Vote<application::Value>>) -> Value {
+    fn vote_record(&self, vote: Option<Vote<char>>) -> Value {
         let (bal, val) = self.vote(vote);
         Value::record([("bal", bal), ("val", val)])
     }
 
     /// A proposer's last ballot. What it proposes is always the same.
-    fn last_tried(&self, of: ProcessId, campaign: Option<Vote<application::Value>>) -> Value {
+    fn last_tried(&self, of: ProcessId, campaign: Option<Vote<char>>) -> Value {
         campaign.map_or(NOTHING, |(ballot, proposal)| {
             self.campaign(of, ballot, proposal)
         })
     }
 
-    fn campaign(&self, of: ProcessId, ballot: Ballot, proposal: application::Value) -> Value {
-        assert_eq!(u16::from(proposal), self.proposers.end - of.0);
+    fn campaign(&self, of: ProcessId, ballot: Ballot, proposal: char) -> Value {
+        assert_eq!(u32::from(proposal), u32::from('A') + u32::from(of.0));
         self.ballot(Some(ballot))
     }
 
-    fn progress(&self, progress: &Progress<application::Value>) -> Value {
+    fn progress(&self, progress: &Progress<char>) -> Value {
         let (mut promised, mut vote) = (ProcessSet::default(), None);
         let (mut decree, mut above) = (NOTHING, None);
         let status = match progress {
@@ -334,7 +309,7 @@ impl Rendering {
                 "trying"
             }
             Progress::Accepting { value: asked } => {
-                decree = value(*asked);
+                decree = self.value(*asked);
                 "polling"
             }
             Progress::Waiting { heard } => {
@@ -352,7 +327,7 @@ impl Rendering {
     }
 
     /// What a learner has heard of an acceptor.
-    fn heard(&self, learner: &Learner<application::Value>, acceptor: ProcessId) -> Value {
+    fn heard(&self, learner: &Learner<char>, acceptor: ProcessId) -> Value {
         self.vote_record(match learner {
             Learner::Counting(votes) => votes.get(&acceptor).copied(),
             Learner::Learned(_) => None,
@@ -360,10 +335,10 @@ impl Rendering {
     }
 }
 
-impl Translator<Protocol> for Rendering {
+impl Translator<Paxos> for Rendering {
     const HAS_LAZY_RECORDS: bool = false;
 
-    fn disk(&self, of: ProcessId, durable: &Durable<application::Value>) -> Value {
+    fn disk(&self, of: ProcessId, durable: &Durable<char>) -> Value {
         let (max_v_bal, max_val) = self.vote(durable.accepted);
         Value::record([
             ("lastTried", self.last_tried(of, durable.campaign)),
@@ -373,18 +348,18 @@ impl Translator<Protocol> for Rendering {
         ])
     }
 
-    fn output(&self, of: ProcessId, output: &Output<application::Value>) -> Value {
+    fn output(&self, of: ProcessId, output: &Output<char>) -> Value {
         let Output::Chosen(chosen) = output else {
             panic!("the spec has no {output:?}");
         };
         Value::record([
             ("type", "Output".into()),
             ("from", process_id(of)),
-            ("val", value(*chosen)),
+            ("val", self.value(*chosen)),
         ])
     }
 
-    fn record(&self, of: ProcessId, record: &Record<application::Value>) -> Value {
+    fn record(&self, of: ProcessId, record: &Record<char>) -> Value {
         match record {
             Record::Campaign { ballot, proposal } => Value::record([
                 ("type", "Campaign".into()),
@@ -400,14 +375,26 @@ impl Translator<Protocol> for Rendering {
             } => Value::record([
                 ("type", "Accepted".into()),
                 ("bal", self.ballot(Some(*ballot))),
-                ("val", value(*voted)),
+                ("val", self.value(*voted)),
             ]),
         }
     }
 
-    fn message(&self, envelope: &Envelope<Message<application::Value>>) -> (&'static str, Fields) {
+    fn request(&self, _: ProcessId, request: &Request<char>) -> (&'static str, Fields) {
+        let Request::Propose(proposed) = request else {
+            panic!("the spec has no {request:?}");
+        };
+        ("Propose", vec![("val", self.value(*proposed))])
+    }
+
+    fn message(
+        &self,
+        _: ProcessId,
+        _: ProcessId,
+        message: &Message<char>,
+    ) -> (&'static str, Fields) {
         let ballot = |ballot: &Ballot| self.ballot(Some(*ballot));
-        match &envelope.message {
+        match message {
             Message::Prepare { ballot: asked } => ("Prepare", vec![("bal", ballot(asked))]),
             Message::Promise {
                 ballot: promised,
@@ -424,14 +411,14 @@ impl Translator<Protocol> for Rendering {
                 value: proposed,
             } => (
                 "Accept",
-                vec![("bal", ballot(asked)), ("val", value(*proposed))],
+                vec![("bal", ballot(asked)), ("val", self.value(*proposed))],
             ),
             Message::Accepted {
                 ballot: cast,
                 value: voted,
             } => (
                 "Accepted",
-                vec![("bal", ballot(cast)), ("val", value(*voted))],
+                vec![("bal", ballot(cast)), ("val", self.value(*voted))],
             ),
             Message::Rejected {
                 ballot: rejected,
@@ -440,7 +427,7 @@ impl Translator<Protocol> for Rendering {
                 "Rejected",
                 vec![("bal", ballot(rejected)), ("promised", ballot(promised))],
             ),
-            Message::Decision { value: chosen } => ("Decision", vec![("val", value(*chosen))]),
+            Message::Decision { value: chosen } => ("Decision", vec![("val", self.value(*chosen))]),
             Message::Inquire => ("Inquire", vec![]),
         }
     }
@@ -448,10 +435,6 @@ impl Translator<Protocol> for Rendering {
 
 /// No ballot, and no value.
 const NOTHING: Value = Value::Integer(0);
-
-fn value(value: application::Value) -> Value {
-    u64::from(value).into()
-}
 
 /// A function of these processes.
 fn each(processes: impl Iterator<Item = ProcessId>, value: impl Fn(ProcessId) -> Value) -> Value {

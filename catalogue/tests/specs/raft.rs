@@ -1,43 +1,40 @@
-//! A state of the model as the spec has it: a value for each variable of `Raft.tla`.
+//! `Raft.tla` and the actor model of Raft.
 //!
-//! Nothing is left out. What follows from the rest is checked: what a server has applied, from its log and how far it has
-//! committed; where a leader's own entries begin. So is that there is nothing of what the spec leaves out: snapshots, reads
-//! and sessions.
+//! The rendering checks the parts of a state that follow from the rest, such as the applied commands.
+//! It also checks that there are no snapshots, reads, sessions or transfers, which the spec omits.
 
-use std::collections::BTreeMap;
-
-use quorate::protocol::{ProcessId, ProcessSet};
+use quorate::protocol::{ProcessId, ProcessSet, Protocol};
 use quorate::raft::{
-    Applied, Durable, ENTRY_BYTES, Entries, Entry, Follower, Index, Leader, Log, Message, Output,
-    Position, Progress, Proposal, Record, Refusal, Register, Request, Role, Sending, Sessions,
-    State, Term, Timer, Transfer,
+    Durable, ENTRY_BYTES, Entries, Entry, Follower, Index, Leader, Log, Message, Output, Position,
+    Progress, Proposal, Record, Register, Request, Role, Sending, Sessions, Term,
 };
-use quorate_checker::{Fairness, Property, Strength};
-use quorate_models::raft::application::{Clients, View};
-use quorate_models::raft::bounded_liveness::{self, CATCHES_UP, COMMITS, LEADS_FOR_GOOD};
-use quorate_models::raft::mutants::{MutatedRaft, unmutated};
-use quorate_models::raft::parameters::Parameters;
-use quorate_models::raft::properties::{
-    ANSWERS_ARE_DURABLE, COMMITS_GROW, ELECTION_SAFETY, LEADER_APPEND_ONLY, LEADER_COMPLETENESS,
-    LOG_MATCHING, LOG_TERMS_GROW, RECOVERY_READS_BACK, REPLICAS_AGREE, STATE_MACHINE_SAFETY,
-    TERMS_GROW, properties,
-};
-use quorate_models::raft::{self, model};
-use quorate_system::framework::{Framework, RequestOrder};
-use quorate_system::{Envelope, Environment, System, SystemState};
+use quorate_actors::adapter::{self, Code, MessageOf};
+use quorate_actors::raft::{History, Raft, Size, check};
+use quorate_checker::Liveness;
+use quorate_checker::check::AnyModel;
+use quorate_engine::search::actors::erased::Action;
+use stateright::actor::Id;
 
-use super::environment::environment;
-use super::fairness::{Per, each_link, fair, timers};
+use super::deliveries::may_arrive;
 use super::instance::Instance;
-use super::spec::{self, Changed, Named, Spec};
-use super::translator::Translator;
+use super::spec::{Changed, Named, Spec, named};
+use super::state::{State, Variables};
+use super::translator::{Translator, process};
 use super::value::{Fields, Value};
 
-type Protocol = MutatedRaft;
+type Server = quorate::raft::State<Register>;
 
-type Model = raft::Model<Protocol>;
+/// A property that the model does not claim, so that the checkers also agree on a violation.
+const WITHOUT_QUORUM: &str = "a server leads, even without a quorum";
 
-type ModelState = SystemState<Protocol, Clients>;
+/// The five properties of the paper's Figure 3.
+pub const SAFETY: &[(&str, &str)] = &[
+    ("ElectionSafety", "Election Safety"),
+    ("LeaderAppendOnly", "Leader Append-Only"),
+    ("LogMatching", "Log Matching"),
+    ("LeaderCompleteness", "Leader Completeness"),
+    ("StateMachineSafety", "State Machine Safety"),
+];
 
 /// `Raft.tla`.
 pub struct RaftSpec;
@@ -45,47 +42,45 @@ pub struct RaftSpec;
 impl Spec for RaftSpec {
     const NAME: &'static str = "Raft";
 
+    const FIRST_ID: u64 = 1;
+
     const MATTERS_IN: &'static [(&'static str, &'static str)] = &[
-        ("Propose", "two"),
-        ("Campaign", "election-two"),
-        ("AskBeforeCampaign", "steady"),
-        ("RefuseVote", "steady"),
-        ("CastPreVote", "steady"),
-        ("CountPreVote", "steady"),
-        ("CastVote", "election-two"),
-        ("CountVote", "election-two"),
-        ("StepDown", "election-two"),
-        ("TakeEntries", "two"),
-        ("HearOfCommit", "two"),
-        ("CountAppended", "two"),
-        ("BackOff", "two-crash"),
-        ("Heartbeat", "heartbeats"),
-        ("Transfer", "transfer"),
-        ("TakeOver", "transfer"),
+        ("Propose", "one"),
+        ("Campaign", "one"),
+        ("AskBeforeCampaign", "pre-vote"),
+        ("RefusePreVote", "pre-vote"),
+        ("CastPreVote", "pre-vote"),
+        ("CountPreVote", "pre-vote"),
+        ("CastVote", "lossy"),
+        ("CountVote", "lossy"),
+        ("StepDown", "two"),
+        ("TakeEntries", "lossy"),
+        ("HearOfCommit", "lossy"),
+        ("CountAppended", "lossy"),
+        ("BackOff", "conflict"),
+        ("Heartbeat", "check-quorum"),
         ("Flush", "one"),
         ("Crash", "one"),
         ("Recover", "one"),
-        ("Drop", "two-bag"),
-        ("Stabilise", "live-one"),
+        ("Drop", "lossy"),
     ];
 
     const FAIRNESS_MATTERS_IN: &'static [(&'static str, &'static str, &'static str)] = &[
-        ("Receive", "live-two", "LeadsForGood"),
-        ("SomebodyCampaigns", "live-two", "LeadsForGood"),
-        ("Heartbeat", "live-lossy", "Commits"),
-        ("Flush", "live-one", "Commits"),
-        ("Recover", "live-one", "LeadsForGood"),
+        ("Receive", "live-two", "Settles"),
+        ("SomebodyCampaigns", "live-two", "Settles"),
+        ("Heartbeat", "live-two", "Settles"),
+        ("Flush", "live-two", "Settles"),
     ];
 
     const CHANGED: &'static [Changed] = &[
         Changed::without("a server that two majorities have in common")
             .replaces("IsQuorum(S) == 2 * Cardinality(S) > Cardinality(Servers)")
             .by("IsQuorum(S) == 2 * Cardinality(S) >= Cardinality(Servers)")
-            .differs_in("election-two"),
+            .differs_in("lossy"),
         Changed::without("one vote a term")
             .replaces(r"mayVote == m.term >= currentTerm[i] /\ voted \in {Nobody, m.from}")
             .by("mayVote == m.term >= currentTerm[i]")
-            .differs_in("election-two"),
+            .differs_in("election"),
         Changed::without("voting only for whose log is up to date (5.4.1)")
             .replaces(r"grants == mayVote /\ IsUpToDate(m.lastLogTerm, m.lastLogIndex, log[i])")
             .by("grants == mayVote")
@@ -93,204 +88,178 @@ impl Spec for RaftSpec {
         Changed::without("committing entries of its own term only (5.4.2)")
             .replaces(r"IsQuorum(has(n)) /\ log'[i][n].term = currentTerm'[i]}")
             .by("IsQuorum(has(n))}")
-            .differs_in("two-crash"),
+            .differs_in("restarts"),
         Changed::without("keeping entries that do not conflict (5.3)")
             .replaces("after == IF conflicts = {} THEN Len(log[i]) ELSE Min(conflicts) - 1")
             .by("after == before")
-            .differs_in("two"),
+            .differs_in("commands"),
+        Changed::without("deleting entries that conflict (5.3)")
+            .replaces("after == IF conflicts = {} THEN Len(log[i]) ELSE Min(conflicts) - 1")
+            .by("after == Len(log[i])")
+            .differs_in("conflict"),
         Changed::without("agreeing in the term of the entry before (5.3)")
             .replaces("agrees == HasEntry(i, before, m.prevLogTerm)")
             .by("agrees == before <= Len(log[i])")
-            .differs_in("large-three-terms"),
+            .differs_in("conflict"),
         Changed::without("committing no further than the log is known to agree")
             .replaces("Max({@, Min({m.leaderCommit, lastNew})})]")
             .by("Max({@, Min({m.leaderCommit, Len(log'[i])})})]")
-            .differs_in("heartbeats-three"),
+            .differs_in("heartbeats"),
         Changed::without("looking further back a term at a time")
             .replaces("agreesPerhaps == IF same = {} THEN m.first ELSE Max(same) + 1")
             .by("agreesPerhaps == m.rejected")
-            .differs_in("two-crash"),
+            .differs_in("restarts"),
         Changed::without("a vote's being durable before it is told")
             .replaces("THEN <<Forced(TermRecord(i))>> ELSE <<>>,")
             .by("THEN <<Lazy(TermRecord(i))>> ELSE <<>>,")
-            .differs_in("two-buffered"),
+            .differs_in("lost-writes"),
         Changed::without("an entry's being durable before it is acknowledged")
             .replaces("ELSE <<Forced(AppendRecord(after, new))>>")
             .by("ELSE <<Lazy(AppendRecord(after, new))>>")
-            .differs_in("two-overlap"),
+            .differs_in("lost-writes"),
         Changed::without(
             "a leader's counting itself when its own disk has the entry (thesis 10.2.1)",
         )
-        .replaces("Leader(Len(log[i]) + 1, IF Buffered THEN 0 ELSE Len(log[i]) + 1, i)")
-        .by("Leader(Len(log[i]) + 1, Len(log[i]) + 1, i)")
-        .differs_in("two-overlap"),
-        Changed::without("refusing votes while a leader is heard (thesis 9.6)")
-            .replaces(r#"/\ m.type = "RequestPreVote" \/ IgnoresCandidates"#)
-            .by(r#"/\ m.type = "RequestVote" /\ IgnoresCandidates"#)
-            .differs_in("steady"),
+        .replaces(r#"IF LostWrites = "none" THEN Len(log[i]) + 1 ELSE 0"#)
+        .by("Len(log[i]) + 1")
+        .differs_in("lost-writes"),
+        Changed::without("syncing the lazy records before a forced one")
+            .replaces(r#"LostWrites = "lazy" -> LastForced(queue)"#)
+            .by(r#"LostWrites = "lazy" -> IF Len(queue) = 1 THEN LastForced(queue) ELSE 0"#)
+            .differs_in("lazy-writes"),
+        Changed::without("refusing pre-votes while a leader is heard (thesis 9.6)")
+            .replaces("Ignores(m) == HearsLeader(m.to)")
+            .by("Ignores(m) == FALSE")
+            .differs_in("pre-vote"),
         Changed::without("stepping down when no quorum answers (thesis 6.2)")
             .replaces(r"stepsDown == CheckQuorum > 0 /\ unanswered >= CheckQuorum")
             .by("stepsDown == FALSE")
-            .differs_in("steady"),
-        Changed::without("handing over to a server that has the whole log (thesis 3.10)")
-            .replaces(r"/\ r.matchIndex[j] = Len(log[i])")
-            .by("")
-            .differs_in("transfer"),
-        Changed::without("voting for whom a leader has told to ask (thesis 4.2.3)")
-            .replaces(r#"/\ m.type # "RequestVoteInTransfer""#)
-            .by("")
-            .differs_in("transfer"),
+            .differs_in("check-quorum"),
         Changed::without("telling of a commit whoever lacks nothing")
             .replaces("<<Commit(i, j)>>")
             .by("<<>>")
-            .differs_in("two"),
+            .differs_in("lossy"),
     ];
 
-    type Model = Model;
+    const STEPS: &'static [&'static str] = &["LeaderAppendOnly", "TermsGrow", "CommitsGrow"];
 
-    fn model(instance: &Instance) -> Model {
-        let parameters = parameters(instance);
-        model(&parameters, unmutated(&parameters)).model
+    fn check(instance: &Instance) -> Box<dyn AnyModel> {
+        let size = size(instance);
+        let mut check = check(size, Code::default());
+        if instance.properties == ["LeadsWithoutQuorum"] {
+            let leads = Liveness::eventually_always(WITHOUT_QUORUM, |running| {
+                let mut roles = running.iter().map(|(_, it): &(Id, &Server)| &it.role);
+                roles.any(|role| matches!(role, Role::Leader(_)))
+            });
+            let down = instance.number("StayDownMax").into();
+            check = check.liveness(leads.tolerating(down, 0..usize::from(size.servers)));
+        }
+        let instance = instance.clone();
+        Box::new(check.bound(move |server| may_campaign(&instance, server)))
     }
 
-    fn render(instance: &Instance, state: &spec::State<Self>) -> BTreeMap<String, Value> {
-        Rendering::of(instance).state(instance, state)
-    }
-
-    fn invariants() -> Vec<Named<Property<Model>>> {
-        let names = [
-            ("ElectionSafety", ELECTION_SAFETY),
-            ("LogMatching", LOG_MATCHING),
-            ("LogTermsGrow", LOG_TERMS_GROW),
-            ("LeaderCompleteness", LEADER_COMPLETENESS),
-            ("StateMachineSafety", STATE_MACHINE_SAFETY),
-            ("ReplicasAgree", REPLICAS_AGREE),
-            ("AnswersAreDurable", ANSWERS_ARE_DURABLE),
-            ("RecoveryReadsBack", RECOVERY_READS_BACK),
-        ];
-        // Where messages stay all of these are claimed.
-        spec::named(names, properties(&Parameters::default()))
-    }
-
-    fn steps() -> Vec<Named<Property<Model>>> {
-        let names = [
-            ("LeaderAppendOnly", LEADER_APPEND_ONLY),
-            ("TermsGrow", TERMS_GROW),
-            ("CommitsGrow", COMMITS_GROW),
-        ];
-        spec::named(names, properties(&Parameters::default()))
-    }
-
-    fn claims(instance: &Instance) -> Vec<Named<Property<Model>>> {
-        let names = [
-            ("LeadsForGood", LEADS_FOR_GOOD),
-            ("CatchesUp", CATCHES_UP),
-            ("Commits", COMMITS),
-        ];
-        // Where it is claimed there are terms enough, and the bound says so; TLC has no word for it.
-        let parameters = Parameters {
-            servers: instance.count("Servers"),
-            environment: Environment {
-                stabilises: true,
-                ..Environment::default()
-            },
-            ..Parameters::default()
+    fn allows(instance: &Instance, action: &Action) -> bool {
+        let Action::Deliver { src, dst, msg } = action else {
+            return true;
         };
-        let mut claims = spec::named(names, bounded_liveness::properties(&parameters));
-        claims
-            .iter_mut()
-            .for_each(|claim| claim.of_model.bound = None);
-        claims
+        let adapter::Message::Peer(message) = msg.revealed::<MessageOf<Raft>>() else {
+            return true;
+        };
+        let (spec, from, to) = (Rendering::of(instance), process(*src), process(*dst));
+        may_arrive(
+            instance,
+            spec.message(from, to, message),
+            spec.id(from),
+            spec.id(to),
+        )
     }
 
-    fn fairness() -> Vec<Named<Fairness<Model>>> {
-        let weak = |name, per, selects| fair(name, timers(Strength::Weak, per, selects));
-        vec![
-            fair("Receive", each_link()),
-            weak("SomebodyCampaigns", Per::System, |it| {
-                *it == Timer::Election
-            }),
-            weak("Heartbeat", Per::Process, |it| *it == Timer::Heartbeat),
-            fair("Flush", System::flushes()),
-            fair("Recover", System::recoveries()),
-        ]
+    fn render(instance: &Instance, state: &State<'_>) -> Variables {
+        Rendering::of(instance).state(state)
+    }
+
+    fn safety(_: &Instance) -> Vec<Named> {
+        named(SAFETY)
+    }
+
+    fn liveness(_: &Instance) -> Vec<Named> {
+        named(&[
+            ("Settles", "all running servers commit one leader's log"),
+            ("LeadsWithoutQuorum", WITHOUT_QUORUM),
+        ])
     }
 }
 
-/// The same instance of the model.
-fn parameters(instance: &Instance) -> Parameters {
-    let parameters = Parameters {
-        framework: Framework::System,
-        forgets_spent: true,
-        servers: instance.count("Servers"),
-        absent: 0,
-        hub: false,
-        first_lags: false,
-        terms: instance.number("TermsMax").into(),
-        terms_left: instance.number("TermsLeft").into(),
-        ahead_max: 0,
-        commands: instance.number("CommandsMax"),
-        requests: RequestOrder::Orderly,
-        symmetry: false,
-        proposals: 0,
-        persistent: false,
-        reads: 0,
-        reads_last: false,
-        reads_at: 0,
-        stranger: false,
-        unmarked_max: 0,
-        snapshots: 0,
-        takes_first: false,
-        keeps_tail: false,
-        heartbeats: instance.flag("Heartbeats"),
-        pre_vote: instance.flag("PreVoting"),
-        ignores_candidates: instance.flag("IgnoresCandidates"),
-        check_quorum: instance.number("CheckQuorum"),
-        transfers: instance.number("TransfersMax"),
-        replicates: instance.flag("Replicates"),
-        entries_max: instance.number("EntriesMax"),
-        in_flight_max: instance.number("InFlightMax"),
-        environment: environment(instance),
-        ..Parameters::default()
+fn size(instance: &Instance) -> Size {
+    let mut size = Size::default();
+    size.servers = u8::try_from(instance.count("Servers")).expect("few servers");
+    size.terms = instance.number("TermsMax");
+    size.commands = instance.number("CommandsMax");
+    size.early_timers = instance.flag("Heartbeats");
+    size.single_entries = instance.flag("SingleEntries");
+    size.faults.lost_writes = instance.lost_writes();
+    let settings = &mut size.settings;
+    settings.pre_vote = instance.flag("PreVoting");
+    let heartbeats = instance.number("CheckQuorum");
+    if heartbeats > 0 {
+        // CheckQuorum's period is four minimum election timeouts.
+        settings.check_quorum = true;
+        settings.heartbeat_milliseconds =
+            4 * settings.election_milliseconds / u32::from(heartbeats);
+        assert_eq!(
+            settings.timeouts().check_quorum().get(),
+            u16::from(heartbeats)
+        );
+    }
+    size
+}
+
+/// The bound of `FirstCandidates` and `LaterCandidates`. It rejects the state that an election timeout
+/// leads to, in which the server has only its own vote.
+fn may_campaign(instance: &Instance, own: &Server) -> bool {
+    let (votes, term) = match own.role {
+        Role::PreCandidate { votes, .. } => (votes, own.term + 1),
+        Role::Candidate { votes } => (votes, own.term),
+        Role::Follower(_) | Role::Leader(_) => return true,
     };
-    instance.assert_valid(parameters.validate());
-    parameters
+    let candidates = if term == 1 {
+        "FirstCandidates"
+    } else {
+        "LaterCandidates"
+    };
+    votes.iter().any(|id| instance.has(candidates, &server(id)))
 }
 
-/// How many there are of what.
 struct Rendering {
     servers: u16,
-    terms: Term,
-    commands: u8,
 }
 
 impl Rendering {
     fn of(instance: &Instance) -> Self {
         Self {
             servers: instance.count("Servers"),
-            terms: Term::from(instance.number("TermsMax"))
-                + Term::from(instance.number("TermsLeft")),
-            commands: instance.number("CommandsMax"),
         }
     }
 
-    fn state(&self, instance: &Instance, state: &ModelState) -> BTreeMap<String, Value> {
-        let process = |id: ProcessId| &state.processes[id.index()];
+    fn state(&self, state: &State<'_>) -> Variables {
         // What a server that is down knows is what it knew before it first started.
-        let knows = |id: ProcessId| process(id).state().cloned().unwrap_or_else(nothing);
-        state.live().for_each(|(_, knows)| assert_applied(knows));
+        let protocol = quorate::raft::Raft::new(1, Default::default()).expect("there is a server");
+        let initial: Server = protocol.initial(ProcessId(0));
+        let knows = |id: ProcessId| state.memory(Id::from(id.index())).unwrap_or(&initial);
+        self.servers().map(knows).for_each(assert_applied);
+        let history: &History = state.history();
         let variables = [
             ("currentTerm", self.each(|id| knows(id).term.into())),
             ("votedFor", self.each(|id| candidate(knows(id).voted_for))),
             ("log", self.each(|id| log(&knows(id).log))),
             ("commitIndex", self.each(|id| knows(id).commit.into())),
-            ("role", self.each(|id| self.role(id, &knows(id)))),
-            ("elected", self.elected(&state.view)),
-            ("committed", committed(&state.view.committed)),
-            ("proposed", self.proposed(&state.view)),
-            ("transfers", u64::from(state.view.transfers).into()),
+            ("role", self.each(|id| self.role(id, knows(id)))),
+            ("elected", elected(history)),
+            ("committed", committed(history)),
+            ("stable", false.into()),
+            ("campaigned", candidate(None)),
         ];
-        self.variables(instance, state, variables)
+        self.variables(state, variables)
     }
 
     fn servers(&self) -> impl Iterator<Item = ProcessId> {
@@ -302,7 +271,7 @@ impl Rendering {
         Value::function(self.servers().map(|id| (server(id), value(id))))
     }
 
-    fn role(&self, me: ProcessId, knows: &State<Register>) -> Value {
+    fn role(&self, me: ProcessId, knows: &Server) -> Value {
         match &knows.role {
             Role::Follower(Follower { leader }) => {
                 assert!(knows.installing.is_none());
@@ -321,8 +290,8 @@ impl Rendering {
         }
     }
 
-    fn leader(&self, me: ProcessId, knows: &State<Register>, leader: &Leader<Register>) -> Value {
-        assert!(leader.reads.is_empty() && leader.round == 0);
+    fn leader(&self, me: ProcessId, knows: &Server, leader: &Leader<Register>) -> Value {
+        assert!(leader.reads.is_empty() && leader.round == 0 && leader.transfer.is_none());
         assert!(leader.progress.iter().all(|progress| progress.round == 0));
         let mut entries = (1..).zip(knows.log.entries());
         let own = entries.find(|(_, (term, _))| *term == knows.term);
@@ -350,48 +319,12 @@ impl Rendering {
             ("inFlight", self.each(|id| in_flight(of(id)))),
             ("heard", servers(leader.heard)),
             ("unanswered", u64::from(leader.unanswered).into()),
-            ("transfer", transfer(leader.transfer)),
         ])
-    }
-
-    fn elected(&self, view: &View) -> Value {
-        let led = |term| view.leaders.get(&term).copied().unwrap_or_default();
-        Value::function((1..=self.terms).map(|term| (term.into(), servers(led(term)))))
-    }
-
-    fn proposed(&self, view: &View) -> Value {
-        assert!(view.reads.is_empty() && view.snapshots == 0 && view.asked.is_empty());
-        assert!(view.sessions.is_empty() && view.history.is_none());
-        let times = |command| {
-            let proposal = Proposal::Command {
-                origin: None,
-                command,
-            };
-            u64::from(view.proposed.get(&proposal).copied().unwrap_or(0))
-        };
-        let commands = 1..=self.commands;
-        Value::function(commands.map(|c| (u64::from(c).into(), times(c).into())))
-    }
-}
-
-/// What a server knows before it first starts.
-fn nothing() -> State<Register> {
-    State {
-        term: 0,
-        voted_for: None,
-        log: Log::default(),
-        snapshot: None,
-        commit: 0,
-        applied: Applied::default(),
-        taken: None,
-        installing: None,
-        role: Role::Follower(Follower::default()),
-        alarm: None,
     }
 }
 
 /// It has applied the commands that it knows to be committed.
-fn assert_applied(knows: &State<Register>) {
+fn assert_applied(knows: &Server) {
     let through = usize::try_from(knows.commit).expect("a short log");
     let committed = knows.log.entries().take(through);
     let commands = committed.map(|(_, entry)| entry_value(entry));
@@ -399,17 +332,6 @@ fn assert_applied(knows: &State<Register>) {
     assert_eq!(knows.applied.machine, Register(commands));
     assert_eq!(knows.applied.sessions, Sessions::default());
     assert_eq!(knows.snapshot, None);
-}
-
-/// A transfer, or that there is none.
-fn transfer(transfer: Option<Transfer>) -> Value {
-    let to = transfer.and_then(|transfer| transfer.to);
-    let heartbeats = transfer.map_or(0, |transfer| transfer.heartbeats);
-    Value::record([
-        ("isAsked", transfer.is_some().into()),
-        ("to", candidate(to)),
-        ("heartbeats", u64::from(heartbeats).into()),
-    ])
 }
 
 /// What was sent ahead: the first and the last index of each message.
@@ -427,24 +349,27 @@ fn in_flight(progress: &Progress<Register>) -> Value {
     }))
 }
 
-pub fn committed(committed: &BTreeMap<Index, BTreeMap<Term, Term>>) -> Value {
-    let entries = committed.iter();
-    let told = entries.flat_map(|(index, terms)| {
-        let terms = terms.iter();
-        terms.map(|(term, by)| {
-            Value::record([
-                ("index", (*index).into()),
-                ("term", (*term).into()),
-                ("by", (*by).into()),
-            ])
-        })
-    });
-    Value::set(told)
+pub fn elected(history: &History) -> Value {
+    Value::set(
+        history.leaders().facts().map(|&(term, id)| {
+            Value::record([("term", term.into()), ("server", server(process(id)))])
+        }),
+    )
 }
 
-impl Translator<Protocol> for Rendering {
+pub fn committed(history: &History) -> Value {
+    Value::set(history.committed().iter().map(|(&(index, term), &by)| {
+        Value::record([
+            ("index", index.into()),
+            ("term", term.into()),
+            ("by", by.into()),
+        ])
+    }))
+}
+
+impl Translator<Raft> for Rendering {
     const HAS_LAZY_RECORDS: bool = true;
-    const ID: fn(ProcessId) -> Value = server;
+    const FIRST_ID: u64 = RaftSpec::FIRST_ID;
 
     /// Only a leader's own entries are lazy, and it requests a report of their last index.
     fn report(lazy: &Record<Register>) -> Option<u64> {
@@ -500,42 +425,42 @@ impl Translator<Protocol> for Rendering {
                     ("term", (*term).into()),
                 ])
             }
-            Output::Refused {
-                request: Request::Propose(refused),
-                why: Refusal::NotLeader { leader },
-            } => {
-                let [refused] = refused.as_slice() else {
-                    panic!("commands are proposed one by one");
-                };
-                Value::record([
-                    ("type", "Refused".into()),
-                    ("val", u64::from(refused_value(refused)).into()),
-                    ("leader", candidate(*leader)),
-                ])
-            }
             other => panic!("the spec has no {other:?}"),
         }
     }
 
-    fn message(&self, envelope: &Envelope<Message<Register>>) -> (&'static str, Fields) {
-        let message = &envelope.message;
+    fn request(&self, _: ProcessId, request: &Request<Register>) -> (&'static str, Fields) {
+        if let Request::Propose(proposals) = request
+            && let [
+                Proposal::Command {
+                    origin: None,
+                    command,
+                },
+            ] = proposals[..]
+        {
+            return ("Propose", vec![("val", u64::from(command).into())]);
+        }
+        panic!("the spec has no {request:?}")
+    }
+
+    fn message(
+        &self,
+        _: ProcessId,
+        _: ProcessId,
+        message: &Message<Register>,
+    ) -> (&'static str, Fields) {
         let (kind, mut fields) = match message {
-            Message::RequestVote { last, .. }
-            | Message::RequestPreVote { last, .. }
-            | Message::RequestVoteInTransfer { last, .. } => (
+            Message::RequestVote { last, .. } | Message::RequestPreVote { last, .. } => (
                 match message {
                     Message::RequestVote { .. } => "RequestVote",
-                    Message::RequestPreVote { .. } => "RequestPreVote",
-                    _ => "RequestVoteInTransfer",
+                    _ => "RequestPreVote",
                 },
                 vec![
                     ("lastLogTerm", last.term.into()),
                     ("lastLogIndex", last.index.into()),
                 ],
             ),
-            Message::TimeoutNow { .. } => ("TimeoutNow", Vec::new()),
             Message::StaleTerm { .. } => ("StaleTerm", Vec::new()),
-            Message::Reminder { .. } => unreachable!("no instance has `rollback_checks`"),
             Message::Vote { granted, .. } => ("Vote", vec![("granted", (*granted).into())]),
             Message::PreVote { granted, .. } => ("PreVote", vec![("granted", (*granted).into())]),
             Message::AppendEntries {
@@ -596,16 +521,6 @@ fn entry_value(entry: &Entry<u8>) -> u8 {
     match entry {
         Entry::NoOp => NO_OP,
         Entry::Command {
-            origin: None,
-            command,
-        } => *command,
-        other => panic!("there are no sessions: {other:?}"),
-    }
-}
-
-fn refused_value(proposal: &Proposal<u8>) -> u8 {
-    match proposal {
-        Proposal::Command {
             origin: None,
             command,
         } => *command,

@@ -238,6 +238,11 @@ impl History {
         &self.leaders
     }
 
+    /// For the index and term of each committed entry, the lowest term that committed it.
+    pub fn committed(&self) -> &BTreeMap<(Index, Term), Term> {
+        &self.committed
+    }
+
     /// Forgets all elections.
     pub fn forget_leaders(&mut self) {
         self.leaders = PerRound::default();

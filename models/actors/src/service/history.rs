@@ -81,6 +81,11 @@ pub enum Outcome<M: Machine> {
 }
 
 impl<L: Log> History<L> {
+    /// The elections and commits that the servers have reported.
+    pub fn reports(&self) -> &L::History {
+        &self.log
+    }
+
     fn with_request(&self, request: &Request<L::Machine>) -> Option<Self> {
         let (ticket, operation) = contents(request)?;
         // The client sends its request to every server.
