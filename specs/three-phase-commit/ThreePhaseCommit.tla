@@ -33,6 +33,7 @@ CONSTANTS
                     \* down or cut off is suspected; "asynchronous", any that
                     \* is set, at any moment.
   LostWrites,       \* Which writes a crash can lose: see WriteAndSay.
+  MayCrash,         \* The processes that may crash.
   CrashesMax,       \* How many crashes there may be: see Crash.
   Recovery,         \* Whether a process that is down may come up again.
   DropsMax,         \* How many messages of running senders may be lost.
@@ -839,7 +840,7 @@ Flush(p) ==
 (* are down at once, and the coordinator's epochs.                         *)
 (***************************************************************************)
 Crash(p) ==
-  /\ p \in up
+  /\ p \in up \intersect MayCrash
   /\ crashes < CrashesMax
   /\ Cardinality(Processes \ up) < CrashesMax
   /\ up' = up \ {p}

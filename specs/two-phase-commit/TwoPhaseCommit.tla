@@ -17,6 +17,8 @@ CONSTANTS
   TransactionsMax,  \* How many transactions the client asks for.
   Later,            \* Whether it asks for one more in the second epoch.
   Cooperative,      \* Whether a participant in doubt asks its peers too.
+  Aborts,           \* Whether the requests to abort arrive: see Request.
+  Timeouts,         \* Whether timers fire: any that is set, at any moment.
   MayCrash,         \* The processes that may crash, any number of times.
   Restarts,         \* How often the coordinator may enter a new epoch.
   LostWrites,       \* Which writes a crash can lose: see WriteAndSay.
@@ -28,7 +30,7 @@ Client == Cardinality(Processes)
 
 ASSUME
   /\ Participants = 1..Cardinality(Participants)
-  /\ {Later, Cooperative, Losses} \subseteq BOOLEAN
+  /\ {Later, Cooperative, Aborts, Timeouts, Losses} \subseteq BOOLEAN
   /\ TransactionsMax \in Nat \ {0} /\ Restarts \in Nat
   /\ MayCrash \subseteq Processes
   /\ LostWrites \in {"none", "lazy", "all"}
@@ -272,7 +274,9 @@ WriteAndSay(p, written, said) ==
 
 Say(p, said) == WriteAndSay(p, <<>>, said)
 
-Receives(m, type) == m.type = type /\ m.to \in up
+Receives(m, type) ==
+  /\ m.type = type /\ m.to \in up
+  /\ type = "Abort" => Aborts
 
 CoordinatorStep == UNCHANGED <<up, participantVariables, stable>>
 ParticipantStep == UNCHANGED <<up, coordinatorVariables, stable>>
@@ -389,6 +393,7 @@ Abort(m) ==
 (* coordinator may abort: that it has some Yes votes binds only the voters.*)
 (***************************************************************************)
 Deadline(t) ==
+  /\ Timeouts
   /\ phase[t] \in {"working", "voting"}
   /\ Forget(t, InFirstPhase(t))
 
@@ -413,6 +418,7 @@ CountAcknowledge(m) ==
 (* Somebody has not acknowledged a commit for too long.                    *)
 (***************************************************************************)
 Resend(t) ==
+  /\ Timeouts
   /\ phase[t] = "committed"
   /\ Say(Coordinator, DecisionToAll(unacknowledged[t], t, "Commit"))
   /\ UNCHANGED coordinatorVariables
@@ -649,7 +655,8 @@ AbortWork(m) ==
 AskAround(p, t) ==
   LET peers == IF Cooperative THEN Participants \ {p} ELSE {}
       asked == <<Coordinator>> \o ParticipantsInOrder(peers)
-  IN  /\ status[p][t] = "prepared"
+  IN  /\ Timeouts
+      /\ status[p][t] = "prepared"
       /\ Say(p, Map(LAMBDA q : Inquire(p, q, t), asked))
       /\ UNCHANGED participantVariables
       /\ ParticipantStep

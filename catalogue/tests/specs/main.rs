@@ -200,10 +200,10 @@ fn liveness_trials<S: Spec>(tlc: &Availability, found: &[Instance]) -> Vec<Trial
     for instance in found.iter().filter(|i| !i.properties.is_empty()) {
         let is_large = is_large::<S>(instance, FAIR_STATES_MAX);
         let hold = counts::row::<S>(instance).is_ok_and(|it| it.holds == Some(true));
-        for property in instance.properties.iter().filter(|_| hold).cloned() {
+        for property in instance.properties.iter().filter(|_| hold) {
             let name = &instance.name;
             let name = format!("{spec}: {property} is violated on {name} without fairness");
-            let instance = instance.clone();
+            let (instance, property) = (instance.clone(), property.clone());
             let is_slow = is_large || std::mem::replace(&mut is_shown, true);
             trials.push(tlc.trial(name, is_slow, move || {
                 liveness::is_violated_without_fairness::<S>(&instance, &property)

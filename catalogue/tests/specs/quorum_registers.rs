@@ -33,16 +33,16 @@ impl Spec for QuorumRegistersSpec {
     const NAME: &'static str = "QuorumRegisters";
 
     const MATTERS_IN: &'static [(&'static str, &'static str)] = &[
-        ("Write", "crash"),
-        ("Read", "crash"),
-        ("OnQuery", "crash"),
-        ("OnLatest", "crash"),
-        ("OnStore", "crash"),
-        ("OnStored", "crash"),
+        ("Write", "buffered"),
+        ("Read", "buffered"),
+        ("OnQuery", "buffered"),
+        ("OnLatest", "buffered"),
+        ("OnStore", "buffered"),
+        ("OnStored", "buffered"),
         ("Resend", "lossy"),
-        ("Flush", "crash"),
-        ("Crash", "crash"),
-        ("Recover", "crash"),
+        ("Flush", "buffered"),
+        ("Crash", "buffered"),
+        ("Recover", "buffered"),
         ("Drop", "lossy"),
     ];
 
@@ -64,7 +64,7 @@ impl Spec for QuorumRegistersSpec {
         Changed::without("write-back")
             .replaces("\\/ Cardinality(next.holders) >= WriteQuorum")
             .by("\\/ TRUE")
-            .differs_in("default"),
+            .differs_in("crash"),
         Changed::without("the coordinator's sending before its disk has the version")
             .replaces("Stores(p, missing, ticket, v),\n              IF keeps")
             .by("<<>>,\n              IF keeps")

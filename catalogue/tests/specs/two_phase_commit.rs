@@ -10,9 +10,10 @@ use quorate::two_phase_commit::{
     COORDINATOR, Coordinator, Durable, Message, Output, Participant, Progress, Record, Request,
     State as Memory, Status, TransactionId,
 };
-use quorate_actors::adapter::Code;
+use quorate_actors::adapter::{self, Code, MessageOf};
 use quorate_actors::two_phase_commit::{History, Size, TwoPhaseCommit, check};
 use quorate_checker::check::AnyModel;
+use quorate_engine::search::actors::erased::Action;
 
 use super::atomic_commit::{
     each, name, output, participants as participants_of, process_ids, request, told,
@@ -35,7 +36,8 @@ impl Spec for TwoPhaseCommitSpec {
         ("CountYes", "cooperative"),
         ("Commit", "one"),
         ("CountNo", "one"),
-        ("Abort", "retiring"),
+        // `Deadline` has the same effect, so this instance has no timeouts.
+        ("Abort", "patient"),
         ("Deadline", "one"),
         ("CountAcknowledge", "one"),
         ("Resend", "one-buffered"),
@@ -77,6 +79,17 @@ impl Spec for TwoPhaseCommitSpec {
         size.restarts = instance.number("Restarts");
         size.lost_writes = instance.lost_writes();
         Box::new(check(size, Code::default()))
+    }
+
+    fn allows(instance: &Instance, action: &Action) -> bool {
+        match action {
+            Action::Timeout(..) => instance.flag("Timeouts"),
+            Action::Deliver { msg, .. } => match msg.revealed::<MessageOf<TwoPhaseCommit>>() {
+                adapter::Message::Request(Request::Abort(_)) => instance.flag("Aborts"),
+                _ => true,
+            },
+            _ => true,
+        }
     }
 
     fn render(instance: &Instance, state: &State<'_>) -> Variables {

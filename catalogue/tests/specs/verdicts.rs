@@ -13,9 +13,11 @@ pub fn of_model<S: Spec>(instance: &Instance, claims: &[Named]) -> Result<Vec<bo
         return Ok(Vec::new());
     }
     let names = Vec::from_iter(claims.iter().map(|it| it.in_model));
-    let mut settings = Settings::default();
-    settings.properties = Some(&names);
-    settings.threads = 1;
+    let settings = Settings {
+        properties: Some(&names),
+        threads: 1,
+        ..Settings::default()
+    };
     let report = S::check(instance).check_instance(Default::default(), &settings);
     let verdict = |name: &&str| {
         let property = report.properties.iter().find(|it| it.name == *name);
