@@ -7,17 +7,19 @@ use quorate_checker::presentation::Headline;
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 
-use crate::guide;
 use crate::presentation::Bounds;
+use crate::{guide, refinable, refinement};
 
 /// The value of the `framework` parameter that identifies an actor model in a report.
 const FRAMEWORK: &str = "actors";
 
-/// The actor models of one of the four main protocols: that of `cargo actors`, and the guide's run.
+/// The actor models of one of the four main protocols: that of `cargo actors`, the guide's run, and
+/// the checks of refinement.
 pub(crate) fn instances(family: &'static str) -> Vec<FixedInstance> {
     instance(family)
         .into_iter()
         .chain(guide::instances(family))
+        .chain(refinement::instances(family))
         .collect()
 }
 
@@ -50,6 +52,10 @@ fn instance(family: &'static str) -> Option<FixedInstance> {
 pub(crate) fn bounds(parameters: &Value) -> Option<Bounds> {
     if let Some(bounds) = parameters["bounds"].as_str() {
         let (brief, full) = (bounds.to_owned(), bounds.to_owned());
+        return Some(Bounds { brief, full });
+    }
+    if let Some(Ok(subject)) = refinable::subject(parameters) {
+        let (brief, full) = (subject.bounds(), subject.bounds());
         return Some(Bounds { brief, full });
     }
     if parameters["framework"] != FRAMEWORK {

@@ -33,11 +33,16 @@ macro_rules! instances_and_mutants {
         }
 
         fn validate(parameters: &Self::Parameters) -> Result<(), String> {
-            parameters.validate()
+            parameters.validate()?;
+            let subject = $crate::refinable::subject(&serde_json::json!(parameters));
+            subject.transpose().map(drop).map_err(|why| why.0)
         }
 
         fn model(parameters: &Self::Parameters) -> Box<dyn AnyModel> {
-            build(parameters.clone(), None)
+            match $crate::refinable::model(parameters, None) {
+                Some(refinement) => refinement.expect("the parameters are valid"),
+                None => build(parameters.clone(), None),
+            }
         }
 
         fn mutants() -> Vec<quorate_checker::entry::MutantSummary> {
@@ -48,7 +53,8 @@ macro_rules! instances_and_mutants {
             parameters: &Self::Parameters,
             name: &str,
         ) -> Result<Box<dyn AnyModel>, quorate_checker::entry::UsageError> {
-            Ok(build(parameters.clone(), Some(name)))
+            let refinement = $crate::refinable::model(parameters, Some(name));
+            refinement.unwrap_or_else(|| Ok(build(parameters.clone(), Some(name))))
         }
     };
 }

@@ -86,6 +86,23 @@ impl Evaluator {
         &rest[..rest.partition_point(|tuple| tuple.starts_with(prefix))]
     }
 
+    /// Applies `rename`, which must be a permutation, to each element of `sort` in `state`.
+    pub fn renamed(&self, state: &State, sort: &str, rename: &dyn Fn(Element) -> Element) -> State {
+        let mut renamed = state.clone();
+        for (relation, tuples) in self.specification.relations.iter().zip(&mut renamed.0) {
+            for (column, &of) in relation.sorts.iter().enumerate() {
+                if self.specification.sorts[of].name == sort {
+                    let tuples = Arc::make_mut(tuples);
+                    for tuple in tuples.iter_mut() {
+                        tuple[column] = rename(tuple[column]);
+                    }
+                    tuples.sort_unstable();
+                }
+            }
+        }
+        renamed
+    }
+
     /// Performs an action. Trailing arguments may be omitted: the evaluator then takes the first
     /// values that satisfy all guards.
     ///
@@ -144,6 +161,24 @@ impl Evaluator {
         let arguments = self.action(action).parameters.iter().zip(arguments);
         let named = arguments.map(|(&it, &value)| element(self.specification.sort_name(it), value));
         with_arguments(action, &named.collect_vec())
+    }
+
+    /// Formats each tuple of each relation in `state`. `element` is as in [`Self::describe`].
+    pub fn describe_state(
+        &self,
+        state: &State,
+        element: &dyn Fn(&str, Element) -> String,
+    ) -> Vec<String> {
+        let mut facts = Vec::new();
+        for (relation, tuples) in self.specification.relations.iter().zip(&state.0) {
+            for tuple in tuples.iter() {
+                let typed = relation.sorts.iter().zip(tuple);
+                let named =
+                    typed.map(|(&sort, &it)| element(&self.specification.sorts[sort].name, it));
+                facts.push(with_arguments(&relation.name, &named.collect_vec()));
+            }
+        }
+        facts
     }
 
     /// Checks the axioms, and then the initial conditions, in the state [`Self::initial`]. Returns

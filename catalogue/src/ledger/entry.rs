@@ -13,9 +13,10 @@ use serde_json::Value;
 use super::mutants::MUTANTS;
 use super::names::{self, ATOMIC};
 use super::parameters::{Commitment, INSTANCES, Parameters, SHARDS};
-use super::{check, refinement};
+use super::{check, check_refinement};
 use crate::entry::{right_or_wrong, summaries};
 use crate::presentation::{self, Bounds, Group, HasBounds, Sizes, Titles};
+use crate::refinement;
 
 /// Declares the ledger model for the command line and the Explorer.
 #[derive(Clone, Copy, Debug)]
@@ -92,8 +93,8 @@ fn build(parameters: Parameters, mutant: Option<&str>) -> Result<Box<dyn AnyMode
     let ledger = right_or_wrong(mutant, MUTANTS, |_| {
         Ledger::new(TwoPhaseCommit::new(SHARDS).expect("there are shards"))
     });
-    Ok(match parameters.refinement.refinement {
-        true => refinement::check(&parameters, ledger()),
+    Ok(match parameters.refinement {
+        true => check_refinement(&parameters, ledger()),
         false => check(&parameters, &ledger()),
     })
 }

@@ -16,6 +16,7 @@ use quorate::atomic_commit::{COORDINATOR, Decision};
 use quorate::ledger::{self, Amount, AtomicCommit, Change, Request, Role, Shard, Ticket};
 use quorate::mutant::Mutated;
 use quorate::protocol::Protocol;
+use quorate::two_phase_commit::TwoPhaseCommit;
 use quorate_actors::adapter::{DefaultTimeouts, Message, Node, envelopes, names};
 use quorate_actors::faults::{LostWrites, buffered, start_buffered};
 use quorate_actors::guard::failure_detector;
@@ -24,6 +25,7 @@ use quorate_checker::{Condition, Disks, Liveness, ModelCheck, Property};
 use stateright::actor::{ActorModel, ActorModelAction, ActorModelState, Id, LossyNetwork, Network};
 
 use crate::atomic_commit::actors::{Commitment, Numbering, Transactions};
+use crate::refinement;
 use crate::replication::scenario::Timers;
 
 pub(crate) mod entry;
@@ -31,8 +33,7 @@ mod history;
 pub(crate) mod mutants;
 pub(crate) mod names;
 pub mod parameters;
-mod refinement;
-mod shown;
+pub(crate) mod shown;
 
 use history::{History, READ_ACCOUNT, transfers};
 use names::{ABORTS, ALL_DONE, IN_DOUBT, NO_DEBT, UNLOCKS, UP_TO_DATE};
@@ -111,9 +112,7 @@ fn check<P: AtomicCommit + Commitment>(size: &Parameters, ledger: &Ledger<P>) ->
     if size.timers == Timers::Accurate {
         return Box::new(check.guarded(failure_detector(ledger).losses(0)));
     }
-    let mut check = check
-        .partial_synchrony()
-        .bound(|it| it.commitment.next().epoch <= 2);
+    let mut check = check.partial_synchrony().bound(is_within_bounds);
     if size.is_atomic() {
         let mut unlocks = Liveness::eventually_always(UNLOCKS, |running: &[(_, &State<P>)]| {
             running
@@ -126,6 +125,21 @@ fn check<P: AtomicCommit + Commitment>(size: &Parameters, ledger: &Ledger<P>) ->
         check = check.liveness(unlocks).safety_only_before_stabilisation();
     }
     Box::new(check)
+}
+
+/// The same runs, checked against the abstract two-phase commit.
+fn check_refinement(size: &Parameters, ledger: Ledger<TwoPhaseCommit>) -> Box<dyn AnyModel> {
+    let check = ModelCheck::erased(model(size, &ledger));
+    let mut check = check.partial_synchrony().bound(is_within_bounds);
+    if let Some(lost) = size.lost_writes.filter(|_| size.restarts) {
+        check = check.with_disks(disks(lost));
+    }
+    refinement::ledger::check(&check, ledger, size.subsets)
+}
+
+/// The coordinator restarts at most once.
+fn is_within_bounds<S: Numbering>(state: &ledger::State<S>) -> bool {
+    state.commitment.next().epoch <= 2
 }
 
 /// Disks that keep few records unsynced. A shard writes a record for each duplicate of `Work` and

@@ -6,7 +6,6 @@ use serde::Serialize;
 
 use super::names::{AGREEMENT, AGREEMENT_ERRING, ATOMIC, ATOMIC_ERRING};
 use crate::instances::Instances;
-use crate::refinable::Refinement;
 use crate::refusal::refuse;
 use crate::replication::scenario::Timers;
 
@@ -49,9 +48,9 @@ pub struct Parameters {
     /// When timers fire
     #[arg(long, value_enum)]
     pub timers: Timers,
-    #[serde(flatten)]
-    #[command(flatten)]
-    pub refinement: Refinement,
+    /// Check that every step follows the abstract protocol that `prove` proves
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
+    pub refinement: bool,
     /// Let only one shard take part in the second transfer
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub subsets: bool,
@@ -68,7 +67,7 @@ impl Default for Parameters {
             restarts: true,
             lost_writes: Some(LostWrites::Lazy),
             timers: Timers::Asynchronous,
-            refinement: Refinement::default(),
+            refinement: false,
             subsets: false,
         }
     }
@@ -93,13 +92,12 @@ impl Parameters {
         if self.subsets && self.transfers < 2 {
             refuse!("--subsets needs --transfers 2");
         }
-        if self.refinement.refinement && self.commitment != Commitment::TwoPhaseCommit {
+        if self.refinement && self.commitment != Commitment::TwoPhaseCommit {
             let reason = "three-phase commit has no abstract protocol";
             refuse!("--refinement needs --commitment two-phase-commit: {reason}");
         }
-        let has_extras = self.reads || self.successive || self.lost_writes.is_some();
-        if self.refinement.refinement && has_extras {
-            refuse!("--refinement needs --reads false, --successive false and --lost-writes none");
+        if self.refinement && self.timers != Timers::Asynchronous {
+            refuse!("--refinement needs --timers asynchronous, which includes the other runs");
         }
         Ok(())
     }

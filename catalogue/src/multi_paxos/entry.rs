@@ -11,10 +11,8 @@ use quorate_checker::features::Features;
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use quorate_system::System;
 use quorate_system::entry::in_system;
-use quorate_system::refinement::refine;
 use serde_json::Value;
 
-use super::abstraction::Mapping;
 use super::application::Clients;
 use super::mutants::MUTANTS;
 use super::parameters::{INSTANCES, Parameters};
@@ -25,6 +23,7 @@ use crate::keep_alives::announce;
 use crate::logs::goals::SETTLES;
 use crate::presentation::{self, Bounds, Described, Group, Play, Sizes, Titles};
 use crate::refinable::settles;
+use crate::refinement;
 use crate::{actors, logs};
 
 /// Returns a small keep-alive message that stands in for `message`, or `None` if `message` has no
@@ -61,6 +60,7 @@ impl Family for MultiPaxosEntry {
 
     fn presentation() -> Presentation {
         static TITLES: Titles = Titles::of(&[
+            refinement::TITLES,
             properties::TITLES,
             situations::TITLES,
             logs::goals::TITLES,
@@ -108,9 +108,6 @@ impl Described for MultiPaxosEntry {
             .when("batches", true, "batches")
             .when("star", true, "star topology")
             .when("first_unheard", true, "no acknowledgement reaches server 1")
-            .note(
-                (parameters["refinement"] == true).then(|| format!("slot {}", parameters["slot"])),
-            )
             .bounds()
     }
 
@@ -148,9 +145,6 @@ fn build(parameters: Parameters, mutant: Option<&str>) -> Box<dyn AnyModel> {
         let all = service_assertions(servers, extensions(&parameters), limits);
         crate::assertions::add(&mut checked, &all);
         parameters.restarts.apply(&mut checked.model);
-        if parameters.refinement.refinement {
-            refine(&mut checked, Box::new(Mapping::new(&parameters)));
-        }
         (parameters.settles).apply(&mut checked, || properties::goals(&parameters));
         checked
     })

@@ -7,7 +7,6 @@ use quorate::replicated_log::Register;
 use quorate_system::System;
 use quorate_system::mutant::Mutated;
 
-mod abstraction;
 mod application;
 pub(crate) mod entry;
 mod mutants;

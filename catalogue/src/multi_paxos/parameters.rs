@@ -175,7 +175,7 @@ impl Parameters {
     }
 
     pub fn validate(&self) -> Result<(), String> {
-        let (environment, refines) = (&self.environment, self.refinement.refinement);
+        let environment = &self.environment;
         let star_ballot = u64::from(self.servers) + 1;
         let refusal = match () {
             () if self.ballots == 0 => "--ballots must be at least 1".to_owned(),
@@ -190,8 +190,8 @@ impl Parameters {
             () if self.star && self.ballots < star_ballot => format!(
                 "--star needs the central server's second ballot: give --ballots {star_ballot}"
             ),
-            () if self.star && (refines || self.proposals > 0 || self.first_unheard) => {
-                "--star needs --refinement false --proposals 0 --first-unheard false".to_owned()
+            () if self.star && (self.proposals > 0 || self.first_unheard) => {
+                "--star needs --proposals 0 --first-unheard false".to_owned()
             }
             () if self.first_unheard && self.check_quorum == 0 => {
                 "--first-unheard needs --check-quorum 1 or more".to_owned()
@@ -203,8 +203,7 @@ impl Parameters {
             () => {
                 self.of_raft().validate()?;
                 (self.settles).validate(Framework::System, environment, &self.refinement, &[])?;
-                (self.restarts).validate(Framework::System, environment, false)?;
-                return self.refinement.validate_quorums(self.servers, false);
+                return (self.restarts).validate(Framework::System, environment, false);
             }
         };
         Err(refusal)

@@ -76,12 +76,6 @@ const PROMISED: &[(&str, &[&str])] = &[
     ("slow-link-three", &[KEEPS_ALIVE]),
     ("transfer", &[LOSES_TRANSFER]),
     ("transfer-late", &[LATE_TRANSFER]),
-    ("refinement-snapshot", &[INSTALLS]),
-    ("refinement-buffered", &[LOSES_RECORD]),
-    (
-        "refinement-snapshot-buffered",
-        &[INSTALLS, LOSES_SNAPSHOT, RESTORES_SNAPSHOT],
-    ),
 ];
 
 /// The reachability properties under these parameters.
@@ -221,9 +215,6 @@ pub(super) fn exercises(feature: &str, before: &State<Register>, now: &State<Reg
         "install" => installs && matches!(now.role, Role::Follower(_)),
         "fetch" => installs && matches!(now.role, Role::Candidate(_)),
         "small-window" => logs::features::is_exercised("flow-control", before, now),
-        // This feature checks that the log's first slot refines single-decree Paxos. Any advance of
-        // the commit index implies that a value was chosen for that slot.
-        "refinement" => now.commit > before.commit,
         _ => logs::features::is_exercised(feature, before, now),
     }
 }

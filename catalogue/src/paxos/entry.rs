@@ -9,11 +9,9 @@ use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use quorate_checker::report::{AddedTable, Report};
 use quorate_system::entry::{in_actor_system, in_quotient, in_system_or_orbits};
 use quorate_system::framework::Framework;
-use quorate_system::refinement::refine;
 use quorate_system::renumbering::bound_unstable_campaigns;
 use serde_json::Value;
 
-use super::abstraction::Mapping;
 use super::ballots::ballots;
 use super::bounded_liveness::{ALL_LEARN, reserve_ballots};
 use super::cost::{ACCEPTORS, costs};
@@ -28,6 +26,7 @@ use crate::cost;
 use crate::entry::{features, find, instances_and_mutants, liveness_choices};
 use crate::presentation::{self, Bounds, Described, Group, Play, Sizes, TERMS, Titles, count};
 use crate::refinable::settles::symmetric_choices;
+use crate::refinement;
 
 /// The mutants that `--framework actor-model` cannot check in their usual instances.
 const IN_ACTOR_MODEL: &[Exception] = &[
@@ -102,6 +101,7 @@ impl Family for PaxosEntry {
 
     fn presentation() -> Presentation {
         static TITLES: Titles = Titles::of(&[
+            refinement::TITLES,
             properties::TITLES,
             liveness::TITLES,
             bounded_liveness::TITLES,
@@ -129,7 +129,7 @@ impl Family for PaxosEntry {
             actors::headline("agreement"),
             actors::headline("a proposed value leads to a decision"),
         ];
-        shown.shared = Some(presentation::refinement().with_bounds_of("refinement"));
+        shown.shared = Some(refinement::headline());
         shown.actor_instance = Some("actor-three");
         shown
     }
@@ -200,9 +200,6 @@ fn build(parameters: Parameters, mutant: Option<&str>) -> Box<dyn AnyModel> {
             reserve_ballots(&mut checked, &parameters);
         }
         parameters.restarts.apply(&mut checked.model);
-        if parameters.refinement.refinement {
-            refine(&mut checked, Box::new(Mapping::new(&all)));
-        }
         parameters
             .settles
             .apply(&mut checked, || settling::goals(&parameters));

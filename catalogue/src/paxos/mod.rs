@@ -8,7 +8,6 @@ use quorate_system::renumbering::{quotient, same_steps};
 
 use crate::property;
 
-mod abstraction;
 pub mod application;
 pub mod ballots;
 pub mod bounded_liveness;

@@ -173,10 +173,7 @@ impl Parameters {
         self.validate_stabilisation()?;
         let has_liveness = self.is_unbounded() || self.proposers == 1 || self.ballots_left > 0;
         self.restarts
-            .validate(self.framework, &self.environment, has_liveness)?;
-        self.refinement.validate(self.framework, self.symmetry)?;
-        self.refinement
-            .validate_quorums(self.acceptors, self.is_unbounded())
+            .validate(self.framework, &self.environment, has_liveness)
     }
 
     fn validate_stabilisation(&self) -> Result<(), String> {

@@ -2,7 +2,7 @@
 
 use itertools::Itertools;
 use quorate_checker::explorer::About;
-use quorate_checker::presentation::{FreePlay, Headline, Presentation};
+use quorate_checker::presentation::{FreePlay, Presentation};
 use serde_json::Value;
 
 mod bounds;
@@ -100,12 +100,4 @@ pub(crate) fn of_actors<M: HasBounds>(
 pub(crate) trait HasBounds {
     /// The bounds of an instance, in words.
     fn bounds(parameters: &Value) -> Bounds;
-}
-
-/// The summary line for the refinement check.
-pub(crate) fn refinement() -> Headline {
-    Headline::holds(
-        quorate_system::refinement::REFINES,
-        "Refinement of {models}",
-    )
 }

@@ -8,10 +8,8 @@ use quorate_checker::features::Features;
 use quorate_checker::presentation::{FreePlay, Headline, Presentation};
 use quorate_system::entry::{in_actor_system, in_quotient, in_system_or_orbits};
 use quorate_system::framework::Framework;
-use quorate_system::refinement::refine;
 use serde_json::Value;
 
-use super::abstraction::Mapping;
 use super::bounded_liveness::{CATCHES_UP, LEADS_FOR_GOOD};
 use super::events::LEADERSHIP_PASSES;
 use super::liveness::SPLIT_VOTES;
@@ -31,6 +29,7 @@ use crate::presentation::{
     self, Bounds, Described, Group, OPERATIONS, Play, REQUESTS, Sizes, TERMS, Titles,
 };
 use crate::refinable::settles::symmetric_choices;
+use crate::refinement;
 use crate::{actors, logs};
 
 /// Returns the keep-alive that the model sends ahead of a large `message`, or `None` if `message`
@@ -110,6 +109,7 @@ impl Family for RaftEntry {
 
     fn presentation() -> Presentation {
         static TITLES: Titles = Titles::of(&[
+            refinement::TITLES,
             super::properties::TITLES,
             super::local_rules::TITLES,
             super::events::TITLES,
@@ -155,7 +155,7 @@ impl Family for RaftEntry {
             actors::headline("State Machine Safety"),
             actors::headline("all running servers commit one leader's log"),
         ];
-        shown.shared = Some(presentation::refinement().with_bounds_of("refinement"));
+        shown.shared = Some(refinement::headline());
         shown.actor_instance = Some("actor-three");
         shown
     }
@@ -219,9 +219,6 @@ fn build(parameters: Parameters, mutant: Option<&str>) -> Box<dyn AnyModel> {
         parameters.restarts.apply(&mut checked.model);
         if parameters.batches {
             batches::allow(&mut checked.model);
-        }
-        if parameters.refinement.refinement {
-            refine(&mut checked, Box::new(Mapping::new(&parameters)));
         }
         parameters
             .settles

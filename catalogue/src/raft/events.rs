@@ -192,12 +192,7 @@ pub fn events<P: AnyRaft>() -> Vec<Event<Model<P>>> {
         ),
         shared(
             LOSES_RECORD,
-            &[
-                "election-two",
-                "election-crash",
-                "overlap-failover",
-                "refinement-buffered",
-            ],
+            &["election-two", "election-crash", "overlap-failover"],
         ),
         shared(LOSES_PROPOSAL, &["retry", "persistent"]),
         shared(LOSES_READ, &["reads-late", "read-restart"]),
@@ -215,18 +210,11 @@ pub fn events<P: AnyRaft>() -> Vec<Event<Model<P>>> {
                 "catches-up-by-snapshot",
                 "snapshot-restart",
                 "snapshot-two-terms",
-                "refinement-snapshot",
             ],
         ),
         shared(
             WINS_PRE_VOTE,
-            &[
-                "pre-vote",
-                "steady",
-                "returns",
-                "as-deployed",
-                "refinement-transfer",
-            ],
+            &["pre-vote", "steady", "returns", "as-deployed"],
         ),
         shared(
             STEPS_DOWN,

@@ -11,7 +11,6 @@ use quorate_system::renumbering::{quotient, same_steps};
 
 use crate::property;
 
-mod abstraction;
 pub mod application;
 pub(crate) mod batches;
 pub mod bounded_liveness;
@@ -31,7 +30,6 @@ pub(crate) mod steadiness;
 pub mod terms;
 pub(crate) mod transfers;
 
-pub(crate) use abstraction::value_of;
 use application::Clients;
 use liveness::Unbounded;
 use mutants::MutatedRaft;

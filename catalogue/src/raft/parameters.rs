@@ -277,10 +277,7 @@ impl Parameters {
         }
         let has_liveness = self.is_unbounded();
         self.restarts
-            .validate(self.framework, &self.environment, has_liveness)?;
-        self.refinement.validate(self.framework, self.symmetry)?;
-        self.refinement
-            .validate_quorums(self.servers, self.is_unbounded())
+            .validate(self.framework, &self.environment, has_liveness)
     }
 
     /// Whether leaders ever send heartbeats. `--settles` turns them on once the system stabilises.

@@ -11,10 +11,8 @@ use quorate_checker::report::{AddedTable, Report};
 use quorate_system::entry::{in_actor_system, in_system_or_orbits};
 use quorate_system::framework::Framework;
 use quorate_system::mutant::Mutated;
-use quorate_system::refinement::refine;
 use serde_json::Value;
 
-use super::abstraction::Mapping;
 use super::liveness::{BLOCKS, DOUBT_ENDS, NON_BLOCKING};
 use super::mutants::{MUTANTS, unmutated};
 use super::parameters::{INSTANCES, Parameters};
@@ -26,6 +24,7 @@ use crate::cost;
 use crate::entry::{features, find, instances_and_mutants};
 use crate::presentation::{self, Bounds, Described, Group, Titles};
 use crate::refinable::settles::SETTLES;
+use crate::refinement;
 use crate::{actors, atomic_commit};
 
 /// The mutants that `--framework actor-model` cannot check in their usual instances.
@@ -78,7 +77,12 @@ impl Family for TwoPhaseCommitEntry {
 
     fn presentation() -> Presentation {
         static TITLES: Titles = Titles::with_reasons(
-            &[atomic_commit::TITLES, properties::TITLES, liveness::TITLES],
+            &[
+                refinement::TITLES,
+                atomic_commit::TITLES,
+                properties::TITLES,
+                liveness::TITLES,
+            ],
             &[("nobody blocks if the coordinator stays down", BLOCKS)],
         );
         let flags = [
@@ -104,7 +108,7 @@ impl Family for TwoPhaseCommitEntry {
             actors::headline("agreement"),
             actors::headline("nobody stays in doubt"),
         ];
-        shown.shared = Some(presentation::refinement().with_bounds_of("refinement"));
+        shown.shared = Some(refinement::headline());
         shown.actor_instance = Some("actor-three");
         shown
     }
@@ -136,10 +140,6 @@ fn build(parameters: Parameters, mutant: Option<&str>) -> Box<dyn AnyModel> {
     let interchangeable = parameters.symmetry.then(|| parameters.interchangeable());
     in_system_or_orbits(interchangeable, move || {
         let mut checked = model(&parameters, protocol(&parameters));
-        if parameters.refinement.refinement {
-            let mapping = Mapping::new(parameters.participants, parameters.transactions);
-            refine(&mut checked, Box::new(mapping));
-        }
         parameters
             .settles
             .apply(&mut checked, || liveness::goals(&parameters));

@@ -5,7 +5,6 @@ use quorate_actors::two_phase_commit::message_assertions;
 use quorate_checker::Claimed;
 use quorate_system::System;
 
-pub(crate) mod abstraction;
 pub mod entry;
 pub mod liveness;
 pub mod mutants;

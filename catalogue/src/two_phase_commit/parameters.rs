@@ -79,8 +79,7 @@ impl Parameters {
         self.environment
             .validate(1 + usize::from(self.participants))?;
         self.settles
-            .validate(self.framework, &self.environment, &self.refinement, &[])?;
-        self.refinement.validate(self.framework, self.symmetry)
+            .validate(self.framework, &self.environment, &self.refinement, &[])
     }
 
     /// The sets of participants that symmetry reduction may permute. More than seven participants

@@ -51,7 +51,6 @@
 //! * [`mod@entry`] adds a system to the checker's command line.
 //! * [`reduction`] checks that no behaviour is lost by symmetry or by removing obsolete messages.
 //! * [`promises`] checks assertions about single steps, such as when a message may be sent.
-//! * [`refinement`] checks that each step is a sequence of actions of an abstract protocol.
 //! * [`renumbering`] and [`other_words`] renumber ballots and terms to keep the state space finite.
 //! * [`framework`] runs a model as a [`System`] or as an [`ActorSystem`], which uses Stateright's
 //!   `ActorModel`.
@@ -75,8 +74,8 @@ pub use environment::{Campaigns, Disk, Environment, FullLinks, NetworkKind, Time
 pub use ids::interned::{Interned, Interner};
 pub use model::script::{Observed, Script};
 pub use model::{
-    Application, InternedView, NewWork, Settling, Step, System, SystemState, promises, refinement,
-    scoped, settle,
+    Application, InternedView, NewWork, Settling, Step, System, SystemState, promises, scoped,
+    settle,
 };
 pub use processes::{
     Action, Envelope, Envelopes, Event, InternedProcess, Knowledge, Network, Process, mutant,
@@ -96,3 +95,9 @@ pub use {
     model::shown::{OfSystem, Processes},
     reductions::symmetry::orbits,
 };
+
+/// The name by which a mutant refers to the refinement check, which runs on the actor models.
+#[doc(hidden)]
+pub mod refinement {
+    pub const REFINES: &str = "refinement";
+}

@@ -79,7 +79,7 @@ fn causal_memory_diverges_although_every_update_arrives() {
 #[test]
 fn these_models_do_not_use_the_system_framework() {
     let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("../src");
-    let models = "guide ledger registers replication roster sketches three_phase_commit";
+    let models = "guide ledger refinement registers replication roster sketches three_phase_commit";
     let mut pending: Vec<_> = models.split(' ').map(|it| sources.join(it)).collect();
     let mut users = Vec::new();
     while let Some(path) = pending.pop() {
@@ -89,9 +89,8 @@ fn these_models_do_not_use_the_system_framework() {
             .unwrap()
             .contains("quorate_system")
         {
-            users.push(path.parent().unwrap().to_owned());
+            users.push(path);
         }
     }
-    users.dedup();
-    assert_eq!(users, [sources.join("ledger/refinement")]);
+    assert!(users.is_empty(), "{users:?}");
 }

@@ -56,11 +56,8 @@ fn each_written_instance_exercises_the_features_that_it_switches_on() {
         let found = unexercised(model, 100_000).into_iter();
         found.map(move |(instance, feature)| format!("{} {instance}: {feature}", model.name()))
     });
-    // These show that stickiness denies no vote to the target of a transfer.
-    let expected = [
-        "raft transfer: stickiness",
-        "raft refinement-transfer: stickiness",
-    ];
+    // This shows that stickiness denies no vote to the target of a transfer.
+    let expected = ["raft transfer: stickiness"];
     assert_eq!(all.collect::<Vec<_>>(), expected);
 }
 

@@ -1,6 +1,7 @@
 //! Each ✓ of the summary can fail: a mutant violates its property in its instance.
 //!
-//! `tests/actors/check.rs` shows that for the lines about `ActorModel`.
+//! `tests/actors/check.rs` shows that for the lines about `ActorModel`, and `refinement.rs` for
+//! the line about refinement.
 
 use quorate_checker::Settings;
 use quorate_models::catalogue::MODELS;
@@ -8,19 +9,19 @@ use quorate_models::catalogue::MODELS;
 use crate::named;
 use crate::setters::MutantSummarySetters;
 
-/// For each model, a mutant for each of its lines, in their order. Refinement comes last.
+/// For each model, a mutant for each of its lines, in their order.
 const MUTANTS: &[(&str, &str)] = &[
     (
         "two-phase-commit",
-        "any-yes-commits in-doubt-commits yes-after-abort no-inquiry in-doubt-commits",
+        "any-yes-commits in-doubt-commits yes-after-abort no-inquiry",
     ),
     (
         "paxos",
-        "one-is-a-quorum proposes-empty-value never-resends skips-phase-1",
+        "one-is-a-quorum proposes-empty-value never-resends",
     ),
     (
         "raft",
-        "ignores-voted-for commits-alone half-is-a-quorum heartbeat-without-commit ignores-voted-for",
+        "ignores-voted-for commits-alone half-is-a-quorum heartbeat-without-commit",
     ),
     ("multi-paxos", "skips-phase-1 needs-prepare"),
     (
@@ -46,7 +47,7 @@ fn a_mutant_violates_each_property_of_the_summary_in_the_instance_whose_bounds_i
     let mut survivors = Vec::new();
     for entry in MODELS {
         let presentation = entry.presentation();
-        let lines = presentation.headlines.iter().chain(&presentation.shared);
+        let lines = presentation.headlines.iter();
         let lines = lines.filter_map(|it| it.example());
         let lines: Vec<_> = lines.filter(|it| it.1 != Some("actors")).collect();
         let (_, names) = MUTANTS.iter().find(|it| it.0 == entry.name()).unwrap();

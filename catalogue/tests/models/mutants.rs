@@ -187,7 +187,7 @@ fn overridden_in_actors(rules: &str) -> Vec<&'static str> {
 fn every_rule_of_raft_has_a_mutant() {
     let source = include_str!("../../../src/raft/rules.rs");
     let mut names = overridden(&raft::mutants::MUTANTS);
-    names.extend(overridden(membership::mutants::MUTANTS));
+    names.extend(overridden(&membership::mutants::MUTANTS));
     names.extend(roster::mutants::overridden_raft_rules());
     names.extend(overridden_in_actors("raft::Rules"));
     assert_eq!(methods_of_trait(source, "pub trait Rules"), names);

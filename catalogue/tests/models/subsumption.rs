@@ -19,7 +19,6 @@ use quorate_models::catalogue::{MODELS, model};
 use quorate_models::raft::mutants::MutatedRaft;
 use quorate_models::{paxos, raft, two_phase_commit};
 use quorate_system::entry::{in_system, in_system_or_orbits};
-use quorate_system::refinement::REFINES;
 use quorate_system::scoped::{self, All, without_network};
 use quorate_system::{
     Application, Envelope, Environment, Permutable, ProtocolCheck, System, SystemState,
@@ -274,18 +273,6 @@ fn the_default_run_finds_the_mutants_of_the_instances_that_it_leaves_to_headline
             "catches-up" | "catches-up-by-snapshot" | "elected-pre-vote" => {}
             other => assert!(is_default(other), "{other}"),
         }
-    }
-}
-
-#[test]
-fn a_refinement_instance_finds_the_mutants_of_the_election_and_commit_rules() {
-    for mutant in ["figure-8", "length-before-term"] {
-        finds(
-            model("raft").unwrap(),
-            mutant,
-            "refinement-three-terms",
-            Some(REFINES),
-        );
     }
 }
 

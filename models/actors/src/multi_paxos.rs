@@ -100,6 +100,8 @@ fn limits(size: Size) -> Limits {
     Limits {
         in_flight_messages_max: size.commands.max(1).into(),
         message_bytes_max: MESSAGE_BYTES_MAX,
+        // A leader that compacts its log keeps no entry for a lagging follower.
+        tail_bytes_max: 0,
         ..Limits::default()
     }
 }
@@ -271,7 +273,7 @@ fn admits(server: &Server, request: &Request<Register>) -> bool {
     let is_logged = (server.log.votes()).any(
         |(_, _, it)| matches!(it, Entry::Command { command, .. } if *request == propose(*command)),
     );
-    leads(server) && matches!(request, Request::Propose(_)) && !is_logged
+    !matches!(request, Request::Propose(_)) || leads(server) && !is_logged
 }
 
 fn propose(command: u8) -> Request<Register> {

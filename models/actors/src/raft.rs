@@ -94,6 +94,8 @@ fn limits(size: Size) -> Limits {
         // this flow-control window, the leader then stalls, and the liveness check detects the bug.
         in_flight_messages_max: size.commands.max(1).into(),
         message_bytes_max: MESSAGE_BYTES_MAX,
+        // A leader that compacts its log keeps no entry for a lagging follower.
+        tail_bytes_max: 0,
         ..Limits::default()
     };
     if size.single_entries {
@@ -284,7 +286,7 @@ fn admits(server: &Server, request: &Request<Register>) -> bool {
     let mut entries = server.log.entries().map(|(_, entry)| entry);
     let is_logged = entries
         .any(|it| matches!(it, Entry::Command { command, .. } if *request == propose(*command)));
-    leads(server) && matches!(request, Request::Propose(_)) && !is_logged
+    !matches!(request, Request::Propose(_)) || leads(server) && !is_logged
 }
 
 fn propose(command: u8) -> Request<Register> {

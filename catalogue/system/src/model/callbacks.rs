@@ -7,7 +7,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use quorate::protocol::{self, Effect, EffectList, Permutation, ProcessId, Protocol, TimerKind};
 use quorate_checker::panic_message;
 
-use super::store::{Reported, Stores};
+use super::store::Stores;
 use super::{Application, Stage, System};
 use crate::ids::interned::{content_hash, size};
 use crate::ids::model::Network;
@@ -35,9 +35,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Callbacks for System<P,
                     (self.stores).step((&self.protocol, &self.tables), process, input, observer)
                 });
         let message_id = |envelope| self.message_id(envelope);
-        let observed = self.refinement.as_ref().map(|it| it.observed(&events));
-        let step = (events, observed.unwrap_or_default());
-        let (sent, outputs) = (self.stores).releases(&self.tables, after.id, step, &message_id);
+        let (sent, outputs) = (self.stores).releases(&self.tables, after.id, events, &message_id);
         Outcome {
             process: self.process_id(after),
             sent,
@@ -47,18 +45,15 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Callbacks for System<P,
 
     fn view_after(&self, view: Id, update: ViewUpdate) -> Id {
         let (before, stores) = (self.views.get(view), &self.stores);
-        let refined = self.refinement.as_ref().zip(before.memo().history.as_ref());
-        let (mut after, history);
+        let mut after;
         let mut stage = before.memo().stage;
         match update {
             ViewUpdate::Submitted(id) => {
                 let (process, request) = (stores.requests.owner(id), stores.requests.get(id));
                 after = self.application.submitted(&before, process, &request);
-                history = refined.map(|(it, history)| it.after(history, Some(&request), &[]));
             }
             ViewUpdate::Outputs(id) => {
-                let Reported { outputs, observed } = &*stores.outputs.get(id);
-                history = refined.map(|(it, history)| it.after(history, None, observed));
+                let outputs = &*stores.outputs.get(id);
                 after = None;
                 // A liveness check may start an extra client after faults have stopped. From then
                 // on (`stage.has_begun()`), the regular clients need to see outputs only if they
@@ -74,14 +69,10 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Callbacks for System<P,
                 }
             }
         }
-        if after.is_none() && history == before.memo().history && stage == before.memo().stage {
+        if after.is_none() && stage == before.memo().stage {
             return view;
         }
-        self.view_id_with(
-            after.unwrap_or_else(|| A::View::clone(&before)),
-            history,
-            stage,
-        )
+        self.view_id_with(after.unwrap_or_else(|| A::View::clone(&before)), stage)
     }
 
     fn exercises(&self, feature: &str, before: Id, after: Id) -> bool {
@@ -137,11 +128,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Callbacks for System<P,
 
     fn view_at(&self, view: Id, stage: u8) -> Id {
         let view = self.views.get(view);
-        self.view_id_with(
-            A::View::clone(&view),
-            view.memo().history.clone(),
-            Stage::at(stage),
-        )
+        self.view_id_with(A::View::clone(&view), Stage::at(stage))
     }
 
     fn is_recorded(&self, message: Id) -> bool {
@@ -239,14 +226,11 @@ impl<P: Protocol + 'static> Stores<P> {
 
     /// Interns two lists: the messages that a step sent, and the step's outputs. Returns the id of
     /// each list, or `None` if there is nothing to store.
-    ///
-    /// `observed` holds the events that the refinement check needs. They are stored together with
-    /// the outputs.
     fn releases(
         &self,
         tables: &Tables,
         process: ProcessId,
-        (events, observed): (Vec<Event<P>>, Vec<Event<P>>),
+        events: Vec<Event<P>>,
         message_id: &dyn Fn(Envelope<P::Message>) -> Id,
     ) -> (Option<Id>, Option<Id>) {
         let (mut sent, mut outputs) = (Vec::new(), Vec::new());
@@ -257,10 +241,9 @@ impl<P: Protocol + 'static> Stores<P> {
                 _ => {}
             }
         }
-        let is_silent = outputs.is_empty() && observed.is_empty();
         (
             (!sent.is_empty()).then(|| tables.intern_list(&sent)),
-            (!is_silent).then(|| self.outputs.intern(process, Reported { outputs, observed })),
+            (!outputs.is_empty()).then(|| self.outputs.intern(process, outputs)),
         )
     }
 

@@ -138,8 +138,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         action: crate::ids::Action,
     ) -> (String, Vec<String>) {
         let (_, events) = self.explain_ids(state, action).unwrap_or_default();
-        let (action, mut sentences) = (self.action(action), sentences(narrator, &events));
-        sentences.extend(self.abstract_sentences(&self.typed(state), &action));
+        let (action, sentences) = (self.action(action), sentences(narrator, &events));
         (
             narrator.sentence(&action.text(narrator.notation)),
             sentences,

@@ -19,7 +19,6 @@ mod journal;
 mod new_work;
 pub(crate) mod numbering;
 pub mod promises;
-pub mod refinement;
 pub mod scoped;
 pub(crate) mod script;
 mod settling;
@@ -32,7 +31,6 @@ pub use new_work::NewWork;
 pub(crate) use new_work::Stage;
 use numbering::{Numbering, Renumbered};
 use promises::Promises;
-use refinement::Refinement;
 pub use settling::{Settling, settle};
 use state::ViewMemo;
 pub use state::{InternedView, SystemState};
@@ -104,8 +102,6 @@ pub struct System<P: Protocol + 'static, A: Application<P> + 'static> {
     pub(crate) numbering: Option<QuotientBy<P, A>>,
     /// Decides whether a process may start an election while the system has not stabilised.
     pub(crate) unstable_campaigns: Option<Guard<P, A>>,
-    /// Checks that `protocol` refines an abstract specification. Set by [`refinement::refine`].
-    pub(crate) refinement: Option<Refinement<P>>,
     pub(crate) promises: Promises<P>,
     /// Returns true for a request that the client keeps resubmitting.
     pub(crate) is_retried: Option<fn(&P::Request) -> bool>,
@@ -163,7 +159,6 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
             permuting: None,
             numbering: None,
             unstable_campaigns: None,
-            refinement: None,
             promises: Promises::default(),
             is_retried: None,
             new_work: None,
@@ -319,8 +314,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         }
         let mut states = Vec::new();
         for view in self.application.initials() {
-            let history = self.refinement.as_ref().map(Refinement::initial);
-            let view = self.view_id_with(view, history, Stage::default());
+            let view = self.view_id(view);
             states.push((self.on_ids()).initial(view, &mut Scratch::default()));
         }
         states

@@ -97,9 +97,7 @@ impl<M: OfSystem> Shows<M> for Processes {
         let system = model.system();
         let step = system.explain(M::of_system(state), action);
         let events = step.map(|(_, events)| events).unwrap_or_default();
-        let mut sentences = journal::sentences(&system.narrator(), &events);
-        sentences.extend(system.abstract_sentences(M::of_system(state), action));
-        sentences
+        journal::sentences(&system.narrator(), &events)
     }
 
     fn scene(&self, model: &M, state: &M::State) -> Option<Scene> {

@@ -7,7 +7,6 @@ use derive_where::derive_where;
 use quorate::protocol::{ProcessId, ProcessSet, Protocol};
 use smallvec::SmallVec;
 
-use super::refinement::History;
 use super::{Application, Stage, journal};
 use crate::ids::interned::{Identity, Interned};
 use crate::ids::state::{Counters, cut_bits, cut_set};
@@ -22,8 +21,6 @@ pub type InternedView<P, A> = Interned<<A as Application<P>>::View, ViewMemo<P, 
 #[derive_where(Debug)]
 pub struct ViewMemo<P, A> {
     pub(crate) identity: Identity,
-    /// The abstract state of the refinement check.
-    pub(crate) history: Option<History>,
     /// The progress of the client that starts after stabilisation.
     pub(crate) stage: Stage,
     pub(crate) system: PhantomData<fn() -> (P, A)>,

@@ -11,7 +11,6 @@ use derive_where::derive_where;
 use quorate::protocol::{Data, ProcessId, Protocol};
 use smallvec::SmallVec;
 
-use super::refinement::History;
 use super::state::ViewMemo;
 use super::{Application, InternedView, Stage, System, SystemState};
 use crate::ids::atomic_map::AtomicMap;
@@ -24,9 +23,7 @@ use crate::ids::tables::{MessageRecord, ProcessRecord, Tables, Timer, ViewRecord
 use crate::ids::{self, Id, Input, Message};
 use crate::processes::network::InternedOutbox;
 use crate::processes::process::TypedInput;
-use crate::processes::{
-    Action, Envelope, Envelopes, Event, InternedProcess, Network, Outbox, Process,
-};
+use crate::processes::{Action, Envelope, Envelopes, InternedProcess, Network, Outbox, Process};
 
 /// Interns values, and looks them up by id.
 ///
@@ -111,14 +108,7 @@ pub(crate) struct Stores<P: Protocol + 'static> {
     pub requests: Store<P::Request>,
     /// Each value holds the outputs of one step. `Store::owner` returns the process that took the
     /// step.
-    pub outputs: Store<Reported<P>>,
-}
-
-#[derive_where(Eq, Hash, PartialEq)]
-pub(crate) struct Reported<P: Protocol> {
-    pub outputs: Vec<P::Output>,
-    /// The events that the refinement check needs. Empty if refinement is not checked.
-    pub observed: Vec<Event<P>>,
+    pub outputs: Store<Vec<P::Output>>,
 }
 
 #[derive_where(Default)]
@@ -317,17 +307,13 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     }
 
     pub(crate) fn view_id(&self, view: A::View) -> Id {
-        self.view_id_with(view, None, Stage::default())
+        self.view_id_with(view, Stage::default())
     }
 
-    /// Interns the application's state `view`, together with `history` and `stage`. `history` is
-    /// the abstract state of the refinement check. `stage` is the progress of the scripted client
-    /// (`NewWork`) that makes requests once the network has stabilised.
-    pub(crate) fn view_id_with(&self, view: A::View, history: Option<History>, stage: Stage) -> Id {
-        let mut hash = match &history {
-            Some(history) => content_hash(&(&view, history)),
-            None => content_hash(&view),
-        };
+    /// Interns the application's state `view`, together with `stage`, the progress of the scripted
+    /// client (`NewWork`) that makes requests once the network has stabilised.
+    pub(crate) fn view_id_with(&self, view: A::View, stage: Stage) -> Id {
+        let mut hash = content_hash(&view);
         if stage.has_begun() {
             hash = content_hash(&(hash, stage.position()));
         }
@@ -348,7 +334,6 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
                 .push(ViewRecord::new(hash, &requests, stage.position()));
             ViewMemo {
                 identity: self.stores.identity(id),
-                history: history.clone(),
                 stage,
                 system: PhantomData,
             }
@@ -368,13 +353,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
 
     pub(crate) fn id_of_view(&self, view: InternedView<P, A>) -> Id {
         let own = self.stores.own(&view.memo().identity);
-        own.unwrap_or_else(|| {
-            self.view_id_with(
-                A::View::clone(&view),
-                view.memo().history.clone(),
-                view.memo().stage,
-            )
-        })
+        own.unwrap_or_else(|| self.view_id_with(A::View::clone(&view), view.memo().stage))
     }
 
     fn id_of_outbox(&self, outbox: InternedOutbox<P::Message>) -> Id {

@@ -320,6 +320,14 @@ where
         Arc::make_mut(&mut self.check.model)
     }
 
+    /// The model with its bounds and hints.
+    ///
+    /// This method is public for the catalogue, and may change in any release.
+    #[doc(hidden)]
+    pub fn model(&self) -> &PartialSynchrony<A, C, H> {
+        &self.check.model
+    }
+
     /// Bounds each actor's state until stabilisation: a step is disabled if the new state fails
     /// `is_within`. Each call adds a bound.
     ///

@@ -10,7 +10,6 @@ use quorate_checker::short::{Short, sort_short};
 
 use super::{Permutable, permuted_process};
 use crate::ids::{Id, Input, Outcome, ViewUpdate};
-use crate::model::store::Reported;
 use crate::model::{Application, System};
 use crate::processes::process::{InternedProcess, TypedInput};
 use crate::processes::{Envelope, Event};
@@ -153,7 +152,7 @@ where
     }
 
     fn permuted_outputs(&self, outputs: Id, to: &Permutation) -> Vec<P::Output> {
-        let outputs = &self.stores.outputs.get(outputs).outputs;
+        let outputs = self.stores.outputs.get(outputs);
         outputs.iter().map(|output| output.permuted(to)).collect()
     }
 
@@ -205,12 +204,7 @@ where
                     ViewUpdate::Outputs(outputs) => {
                         let process = stores.outputs.owner(outputs).permuted(to);
                         let outputs = self.permuted_outputs(outputs, to);
-                        let observed = Vec::new();
-                        ViewUpdate::Outputs(
-                            stores
-                                .outputs
-                                .intern(process, Reported { outputs, observed }),
-                        )
+                        ViewUpdate::Outputs(stores.outputs.intern(process, outputs))
                     }
                 };
                 let expected = self.views.get(next).permuted(to);

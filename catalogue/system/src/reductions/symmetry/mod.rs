@@ -176,7 +176,7 @@ where
             Part::Message(id) => self.message_id(self.envelope(id).permuted(to)),
             Part::View(id) => {
                 let view = self.views.get(id);
-                self.view_id_with(view.permuted(to), None, view.memo().stage)
+                self.view_id_with(view.permuted(to), view.memo().stage)
             }
         }
     }

@@ -31,10 +31,14 @@ pub(crate) type Rename<T, By> = Arc<dyn Fn(&T, &By) -> T + Send + Sync>;
 #[derive_where(Clone)]
 #[must_use = "pass it to `ModelCheck::interchangeable_by`"]
 pub struct Renaming<A: Actor, H, By = IdPermutation> {
-    pub(crate) state: Rename<A::State, By>,
-    pub(crate) message: Rename<A::Msg, By>,
-    pub(crate) timer: Rename<A::Timer, By>,
-    pub(crate) storage: Rename<A::Storage, By>,
+    #[doc(hidden)]
+    pub state: Rename<A::State, By>,
+    #[doc(hidden)]
+    pub message: Rename<A::Msg, By>,
+    #[doc(hidden)]
+    pub timer: Rename<A::Timer, By>,
+    #[doc(hidden)]
+    pub storage: Rename<A::Storage, By>,
     pub(crate) random: Rename<A::Random, By>,
     pub(crate) history: Rename<H, By>,
 }
