@@ -1,22 +1,23 @@
-//! The museum: bugs of public Raft and Paxos implementations, reproduced as mutants.
+//! The museum: bugs of public implementations, reproduced as mutants of the actor models.
 
 use std::path::PathBuf;
 
 use clap::{Arg, ArgMatches, Command, value_parser};
+use quorate_actors::selection::{INSTANCE, Model};
 use quorate_checker::Settings;
 use quorate_checker::cli::{AddedCommand, Format, json, print};
 use quorate_checker::entry::UsageError;
 use quorate_checker::report::{MutantReport, Outcome};
 use serde::Serialize;
 
-use crate::catalogue::model;
+use crate::catalogue;
 
-/// A past bug of a public Raft or Paxos implementation, or of Quorate itself.
+/// A past bug of a public implementation, or of Quorate itself.
 #[derive(Clone, Copy, Debug)]
 pub struct Exhibit {
     /// The mutant that has the bug.
     pub mutant: &'static str,
-    /// The model of that mutant.
+    /// The model of that mutant, by its name on the command line.
     pub model: &'static str,
     /// Reports of the bug, each as a repository and an issue or pull request number. The main
     /// report comes first.
@@ -66,10 +67,6 @@ const fn of_model(model: &'static str, mutant: &'static str, harm: Harm, found: 
 
 const fn of_raft(mutant: &'static str, harm: Harm, found: Found) -> Exhibit {
     of_model("raft", mutant, harm, found)
-}
-
-const fn of_membership(mutant: &'static str, harm: Harm, found: Found) -> Exhibit {
-    of_model("membership", mutant, harm, found)
 }
 
 const fn of_multi_paxos(mutant: &'static str, harm: Harm, found: Found) -> Exhibit {
@@ -155,44 +152,38 @@ pub const EXHIBITS: &[Exhibit] = &{
         of_raft("never-aborts-transfers", Liveness, Use)
             .seen_in(&[("databendlabs/openraft", 1747)]),
         of_raft("never-sends-snapshots", Liveness, Use).seen_in(&[("camunda/camunda", 4451)]),
-        of_membership("single-server-change", Safety, Reading)
+        of_raft("single-server-change", Safety, Reading)
             .seen_in(&[("atomix/copycat", 23), ("AxonIQ/axon-server-se", 120)]),
-        of_membership("leaves-joint-early", Safety, Reading)
+        of_raft("leaves-joint-early", Safety, Reading)
             .seen_in(&[("camunda/camunda", 60086), ("camunda/camunda", 61854)]),
-        of_membership("old-majority-commits", Safety, Unsaid)
-            .seen_in(&[("databendlabs/openraft", 364)]),
-        of_membership("effective-when-committed", Safety, Reading).seen_in(&[
+        of_raft("old-majority-commits", Safety, Unsaid).seen_in(&[("databendlabs/openraft", 364)]),
+        of_raft("effective-when-committed", Safety, Reading).seen_in(&[
             ("etcd-io/etcd", 7625),
             ("etcd-io/etcd", 11284),
             ("camunda/camunda", 57389),
         ]),
-        of_membership("snapshot-has-uncommitted", Safety, Reading)
-            .seen_in(&[("canonical/raft", 250)]),
-        of_membership("restarts-with-first-voters", Safety, Unsaid)
+        of_raft("snapshot-has-uncommitted", Safety, Reading).seen_in(&[("canonical/raft", 250)]),
+        of_raft("restarts-with-first-voters", Safety, Unsaid)
             .seen_in(&[("deventlab/d-engine", 431)]),
-        of_membership("wiped-member-returns", Safety, Unsaid).seen_in(&[
+        of_raft("wiped-member-returns", Safety, Unsaid).seen_in(&[
             ("databendlabs/openraft", 2002),
             ("cockroachdb/cockroach", 756),
         ]),
-        of_membership("reuses-ids", Safety, Unsaid).seen_in(&[("RedisLabs/redisraft", 2)]),
-        of_membership("removes-last-voter", Liveness, Unsaid)
+        of_raft("reuses-ids", Safety, Unsaid).seen_in(&[("RedisLabs/redisraft", 2)]),
+        of_raft("removes-last-voter", Liveness, Unsaid)
             .seen_in(&[("lni/dragonboat", 75), ("databendlabs/databend", 9780)]),
-        of_membership("stays-joint", Liveness, Reading).seen_in(&[("etcd-io/etcd", 12136)]),
-        of_membership("drops-outgoing-votes", Liveness, Test)
-            .seen_in(&[("scylladb/scylladb", 10618)]),
-        of_membership("promotes-at-once", Liveness, Test)
-            .seen_in(&[("f-rustrated/EastGuard", 150)]),
-        of_membership("retires-early", Liveness, Unsaid)
+        of_raft("stays-joint", Liveness, Reading).seen_in(&[("etcd-io/etcd", 12136)]),
+        of_raft("drops-outgoing-votes", Liveness, Test).seen_in(&[("scylladb/scylladb", 10618)]),
+        of_raft("promotes-at-once", Liveness, Test).seen_in(&[("f-rustrated/EastGuard", 150)]),
+        of_raft("retires-early", Liveness, Unsaid)
             .seen_in(&[("baidu/braft", 432), ("cowsql/raft", 150)]),
-        of_membership("never-retires", Liveness, Unsaid).seen_in(&[("logcabin/logcabin", 205)]),
-        of_membership("never-resigns", Liveness, Unsaid)
+        of_raft("never-retires", Liveness, Unsaid).seen_in(&[("logcabin/logcabin", 205)]),
+        of_raft("never-resigns", Liveness, Unsaid)
             .seen_in(&[("etcd-io/etcd", 11038), ("canonical/raft", 234)]),
-        of_membership("hears-removed-servers", Liveness, Unsaid)
-            .seen_in(&[("logcabin/logcabin", 56)]),
-        of_membership("learner-never-campaigns", Liveness, Reading)
+        of_raft("hears-removed-servers", Liveness, Unsaid).seen_in(&[("logcabin/logcabin", 56)]),
+        of_raft("learner-never-campaigns", Liveness, Reading)
             .seen_in(&[("etcd-io/etcd", 12359)])
             .and_here(),
-        of_model("quorum-registers", "never-hands-off", Liveness, Test).and_here(),
         of_multi_paxos("promise-omits-compacted", Safety, Unsaid)
             .seen_in(&[("haraldng/omnipaxos", 58)]),
         of_multi_paxos("needs-prepare", Liveness, Unsaid).seen_in(&[("haraldng/omnipaxos", 67)]),
@@ -205,6 +196,9 @@ pub const EXHIBITS: &[Exhibit] = &{
             .seen_in(&[("scylladb/scylladb", 6139)]),
         of_multi_paxos("rolls-back-its-disk", Safety, Test)
             .seen_in(&[("palantir/atlasdb", 1504), ("palantir/atlasdb", 1508)]),
+        of_model("2pc", "abort-while-voting", Safety, Reading)
+            .seen_in(&[("citusdata/citus", 1030)]),
+        of_model("quorum-registers", "never-hands-off", Liveness, Test).and_here(),
     ]
 };
 
@@ -214,23 +208,51 @@ struct Row {
     #[serde(flatten)]
     report: MutantReport,
     summary: &'static str,
+    command: String,
     seen: Vec<String>,
     found_there: Found,
     harm: Harm,
 }
 
 impl Exhibit {
-    /// Checks the mutant.
+    /// The model of `cargo actors`, at its default size. Only `cargo catalogue` has the others.
+    pub fn main_model(&self) -> Option<Model> {
+        let mut all = Model::all().into_iter();
+        all.find(|it| it.names().command == self.model)
+    }
+
+    /// The flags of the size that `cargo actors check` selects for the mutant.
+    pub fn size(&self) -> Option<&'static str> {
+        let mut sizes = self.main_model()?.mutant_sizes().into_iter();
+        sizes.find_map(|(mutant, size)| (mutant == self.mutant).then_some(size))
+    }
+
+    /// The command that prints the mutant's counterexample.
+    fn command(&self) -> String {
+        let Self { model, mutant, .. } = self;
+        match self.main_model() {
+            Some(_) => format!("cargo actors check {model} --mutant {mutant}"),
+            None => format!("cargo catalogue mutants {model} --mutant {mutant}"),
+        }
+    }
+
+    /// Checks the mutant at its size.
     ///
     /// # Errors
     ///
     /// If there is no such mutant.
-    pub(crate) fn check(&self) -> Result<MutantReport, UsageError> {
-        model(self.model)?.check_mutant(self.mutant, &Settings::default())
+    fn check(&self) -> Result<MutantReport, UsageError> {
+        match self.main_model() {
+            Some(model) => {
+                let size = self.size().unwrap_or_default();
+                check_planted(&model.at(&format!("{size} --mutant={}", self.mutant)))
+            }
+            None => catalogue::model(self.model)?.check_mutant(self.mutant, &Settings::default()),
+        }
     }
 
     /// Formats this bug and the checker's `report` as a row of the Markdown table.
-    pub fn row(&self, report: &MutantReport) -> String {
+    fn row(&self, report: &MutantReport) -> String {
         let seen = self.seen.iter().map(|(repository, number)| {
             let name = short_name(repository, *number);
             format!("[{name}](https://github.com/{repository}/issues/{number})")
@@ -240,12 +262,11 @@ impl Exhibit {
         let (harm, found) = (self.harm.name(), self.found.name());
         let steps = steps(report);
         format!(
-            "| {} | {} | {found} | {harm} | {} | `{}` | {steps} | `{}` |",
+            "| {} | {} | {found} | {harm} | {} | {steps} | `{}` |",
             report.summary,
             seen.join(", "),
-            model(self.model).map_or(report.breaks, |it| it.presentation().title(report.breaks)),
-            report.instance,
-            self.mutant,
+            report.breaks,
+            self.command(),
         )
     }
 
@@ -260,6 +281,26 @@ impl Exhibit {
         };
         line([self.mutant, self.harm.name(), result, &steps(report), &seen])
     }
+}
+
+/// Checks only the property that the model's mutant must violate, as `cargo actors check` does.
+///
+/// # Errors
+///
+/// If the model has no mutant, or an unknown one.
+pub fn check_planted(model: &Model) -> Result<MutantReport, UsageError> {
+    let mutant = model.mutant()?;
+    let mutant = mutant.ok_or_else(|| UsageError("the model has no mutant".to_owned()))?;
+    let settings = Settings {
+        properties: Some(&[mutant.breaks]),
+        fails_fast: true,
+        // The counterexample, and thus the page, must not depend on the machine.
+        threads: 1,
+        ..Settings::default()
+    };
+    let named = (mutant.model, INSTANCE.to_owned(), model.parameters());
+    let report = model.check()?.check_instance(named, &settings);
+    Ok(report.into_mutant(&mutant))
 }
 
 /// A line of the terminal's table. The widths are fixed, so that each line can be printed as soon
@@ -311,7 +352,7 @@ impl AddedCommand for MuseumCommand {
             .help("Write the catalogue to FILE as Markdown")
             .value_parser(value_parser!(PathBuf));
         Command::new("museum")
-            .about("Reproduce and detect bugs from public Raft and Paxos implementations")
+            .about("Reproduce and detect bugs from public implementations of the protocols")
             .arg(markdown)
     }
 
@@ -324,11 +365,12 @@ impl AddedCommand for MuseumCommand {
         for exhibit in EXHIBITS {
             let report = exhibit.check()?;
             all_are_found &= report.found;
-            let row = exhibit.row(&report);
+            rows.push(exhibit.row(&report));
             match format {
                 Format::Table => print(&exhibit.line(&report)),
                 Format::Json => json(&Row {
                     summary: report.summary,
+                    command: exhibit.command(),
                     seen: exhibit
                         .seen
                         .iter()
@@ -339,7 +381,6 @@ impl AddedCommand for MuseumCommand {
                     report,
                 }),
             }
-            rows.push(row);
         }
         if let Some(path) = matches.get_one::<PathBuf>("markdown") {
             let page = format!("{PREFACE}{}\n{EPILOGUE}", rows.join("\n"));
@@ -355,23 +396,26 @@ impl AddedCommand for MuseumCommand {
 
 /// The page's text before the table.
 const PREFACE: &str = "\
-# The museum of Raft and Paxos bugs
+# The museum of bugs
 
-These bugs come from public Raft and Paxos implementations, and from Quorate itself. Each bug is planted in Quorate's
-code as a *mutant*, which the model checker detects. The descriptions are model-written, and the original bugs may have
-had other consequences. The last seven are mutants of `multi-paxos`.
+These bugs come from public implementations of Raft, Paxos and two-phase commit, and from Quorate itself. Each bug is planted in
+Quorate's code as a *mutant* of an [actor model](../checking/actor-model.md). The descriptions are model-written, and the original bugs may have
+had other consequences.
+
+The default run of `cargo actors` detects each bug except the last, whose protocol only `cargo catalogue` checks. Each command in the
+table prints a counterexample, at a size of the default run.
 
 ```sh
-cargo catalogue mutants raft --mutant figure-8    # print a shortest counterexample; slow
-cargo catalogue explore raft --mutant figure-8    # step through it in the browser; runs until Ctrl-C
+cargo actors check raft --mutant figure-8                   # slow; exit status 1
+cargo actors explore raft --mutant figure-8                 # step through the run in the browser; runs until Ctrl-C
 cargo catalogue museum --markdown docs/catalogue/museum.md  # generate this page; slow
 ```
 
-*Found by* refers to the first linked report. *Steps* is the length of a shortest counterexample. For a liveness
-property, the steps are counted until the run repeats.
+*Found by* refers to the first linked report. *Steps* is the length of the counterexample, which may not be the shortest. For a liveness
+property, the steps are counted until the run repeats or misses its deadline.
 
-| bug | reported in | found by | harm | violated property | instance | steps | mutant |
-| --- | --- | --- | --- | --- | --- | --- | --- |
+| bug | reported in | found by | harm | violated property | steps | command |
+| --- | --- | --- | --- | --- | --- | --- |
 ";
 
 /// The page's text after the table.

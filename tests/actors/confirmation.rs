@@ -90,7 +90,7 @@ const LATE: [(&str, &str, &str); 5] = [
     ("paxos", "decision", "needs-all-acceptors"),
     ("raft", "commit", "needs-all-servers"),
     ("raft", "apply", "leaks-window"),
-    ("multi-paxos", "apply", "needs-prepare"),
+    ("multi-paxos", "apply", "needs-prepare --servers=3"),
 ];
 
 fn assert_that_stateright_finds_a_late_run_in_each(rows: Vec<Row>, count: usize) {

@@ -17,9 +17,8 @@ raft --rounds --terms=4 --commands=1 --entries=2 --single-entries: votes-twice o
 raft --deployed --servers=2 --lost-writes=lazy: overwrites-its-log ignores-commit-index
 multi-paxos --deployed --servers=2 --lost-writes=lazy: adopts-no-ops
 raft --deployed --terms=1: sticks-to-a-dead-leader
-raft --rounds --deployed --commands=0 --lost-writes=lazy: counts-pre-votes
 multi-paxos --deployed --commands=0: no-timer-reset refusal-resets-timer slow-heartbeat
-multi-paxos --servers=5 --ballots=1 --commands=1: needs-prepare leaks-window
+multi-paxos --servers=5 --ballots=1 --commands=1: leaks-window
 multi-paxos --rounds --deployed: adopts-no-ops adopts-the-lowest-vote adopts-another-command
 multi-paxos --rounds --deployed --commands=3 --slots=1 --lost-writes=lazy: skips-phase-1
 ";

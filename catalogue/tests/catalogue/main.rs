@@ -4,6 +4,7 @@ mod actor_models;
 mod expectations;
 mod flags;
 mod main_protocols;
+mod museum;
 mod predicates;
 mod recorded_histories;
 mod shards;

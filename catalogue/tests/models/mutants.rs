@@ -1,13 +1,12 @@
 //! The checker finds bugs: each mutant of each model, where it is said to be found.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use quorate::protocol::Protocol;
 use quorate_checker::Settings;
 use quorate_checker::report::Outcome;
 use quorate_models::catalogue::MODELS;
 use quorate_models::entry::find;
-use quorate_models::museum::EXHIBITS;
 use quorate_models::mutant::{Bug, Mutant};
 use quorate_models::{membership, paxos, raft, replication, roster, three_phase_commit};
 use quorate_system::explore;
@@ -35,17 +34,8 @@ fn model_says_that_nothing_happens(breaks: &str) -> bool {
     happenings.contains(&breaks)
 }
 
-/// The rows of the table of docs/catalogue/museum.md.
-fn museum() -> Vec<String> {
-    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/catalogue/museum.md");
-    let page = std::fs::read_to_string(page).expect("the museum");
-    let rows = page.lines().filter(|line| line.starts_with("| "));
-    rows.skip(2).map(str::to_owned).collect()
-}
-
 #[test]
-fn every_mutant_is_found_in_the_instance_that_it_names_and_in_the_museum_if_others_had_its_bug() {
-    let mut exhibited = BTreeMap::new();
+fn every_mutant_is_found_in_the_instance_that_it_names() {
     for model in MODELS {
         // Sketches are wrong as they are.
         assert_eq!(model.mutants().is_empty(), model.name() == "sketches");
@@ -59,20 +49,8 @@ fn every_mutant_is_found_in_the_instance_that_it_names_and_in_the_museum_if_othe
             let has_run = !model_says_that_nothing_happens(mutant.breaks) && report.panic.is_none();
             let name = mutant.mutant;
             assert_eq!(report.address.is_some(), has_run, "the address of {name}");
-            let exhibits = EXHIBITS.iter().enumerate();
-            let exhibits = exhibits.filter(|(_, exhibit)| {
-                (exhibit.model, exhibit.mutant) == (model.name(), mutant.mutant)
-            });
-            exhibited.extend(exhibits.map(|(place, exhibit)| (place, exhibit.row(&report))));
         }
     }
-    let exhibited: Vec<String> = exhibited.into_values().collect();
-    assert_eq!(exhibited.len(), EXHIBITS.len());
-    assert_eq!(
-        museum(),
-        exhibited,
-        "`cargo catalogue museum --markdown docs/catalogue/museum.md` writes it"
-    );
 }
 
 /// The default run and `--deep` check their own instances.

@@ -30,7 +30,7 @@ pub fn raft<M: StateMachine>() -> Vec<Mutant<Raft<M>, dyn raft::Rules>> {
             "Election Safety",
             "Pre-Vote: a candidate counts pre-votes as votes",
         )
-        .at(sizes::DEPLOYED),
+        .at(sizes::LOST_WRITES),
         with_constant!(raft::Rules, fn leads_on(u16, u16) -> bool = true)
             .named("never-steps-down", SETTLES, STAYS)
             .at(sizes::DEAF),

@@ -600,7 +600,8 @@ fn multi_paxos_on<M: Forged>() -> Vec<Mutant<MultiPaxos<M>, dyn multi_paxos::Rul
             "needs-prepare",
             SETTLES,
             "an acceptor that has missed Prepare never follows the leader, and never campaigns against it",
-        ),
+        )
+        .at(crate::sizes::FIVE_ACCEPTORS),
         with_rule!(
             multi_paxos::Rules,
             fn adopts(&self, held: u64, offered: u64) -> bool {

@@ -551,7 +551,8 @@ impl Report {
     }
 
     /// The result for `mutant`, whose model this report is about.
-    pub(crate) fn into_mutant(self, mutant: &MutantSummary) -> MutantReport {
+    #[doc(hidden)]
+    pub fn into_mutant(self, mutant: &MutantSummary) -> MutantReport {
         let mut verdicts = self.properties.into_iter();
         let verdict = verdicts.find(|verdict| verdict.name == mutant.breaks);
         let (holds, counterexample, reason, address) = verdict

@@ -1,0 +1,76 @@
+//! The default runs detect the bugs of the museum, and its page shows today's results.
+
+use quorate_actors::selection::{Method, Row};
+use quorate_checker::cli::{AddedCommand, Format};
+use quorate_checker::report::Outcome;
+use quorate_models::catalogue;
+use quorate_models::museum::{EXHIBITS, Exhibit, MuseumCommand, check_planted};
+
+/// The search of the default run that has the exhibit's size.
+fn row_of(exhibit: &Exhibit) -> Option<Row> {
+    let size = exhibit.size()?;
+    Row::default_run().into_iter().find(|row| {
+        matches!(row.method, Method::Search | Method::SafetySearch)
+            && (row.model, row.flags) == (exhibit.model, size)
+    })
+}
+
+fn is_checked_by_default(exhibit: &Exhibit) -> bool {
+    if exhibit.main_model().is_some() {
+        return row_of(exhibit).is_some();
+    }
+    let model = catalogue::model(exhibit.model).unwrap();
+    let (mutants, instances) = (model.mutants(), model.instances());
+    let mutant = mutants.iter().find(|it| it.mutant == exhibit.mutant);
+    let instance = mutant.unwrap().instance;
+    (instances.iter()).any(|it| it.instance == instance && it.by_default)
+}
+
+#[test]
+fn the_size_of_each_exhibit_is_a_row_of_the_default_run() {
+    let missed = EXHIBITS.iter().filter(|it| !is_checked_by_default(it));
+    let missed = Vec::from_iter(missed.map(|it| (it.model, it.mutant, it.size())));
+    assert!(missed.is_empty(), "{missed:?}");
+}
+
+/// A row may check less than `--mutant` does: only safety, or safety only before stabilisation.
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn the_row_of_each_exhibit_detects_its_bug() {
+    let mut missed = Vec::new();
+    for exhibit in EXHIBITS {
+        let Some(row) = row_of(exhibit) else {
+            continue;
+        };
+        let flags = format!("{} --mutant={}", row.flags, exhibit.mutant);
+        let is_early = row.command().contains("--early-safety");
+        let planted = row.sized_model().at(&flags).with_early_safety(is_early);
+        let report = check_planted(&planted).unwrap();
+        let claims = planted.check().unwrap().exhibit(None).claims();
+        let kind = claims
+            .iter()
+            .find(|it| it.name == report.breaks)
+            .unwrap()
+            .kind;
+        let is_checked = row.method == Method::Search || matches!(kind, "always" | "every step");
+        if !is_checked || !report.found {
+            missed.push((exhibit.model, exhibit.mutant));
+        }
+    }
+    assert!(missed.is_empty(), "{missed:?}");
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn the_page_is_what_the_command_writes() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let arguments = ["museum", "--markdown", file.path().to_str().unwrap()];
+    let matches = MuseumCommand.command().get_matches_from(arguments);
+    let outcome = MuseumCommand.run("cargo catalogue", &matches, Format::Table);
+    assert_eq!(outcome.unwrap(), Outcome::AsExpected);
+    assert_eq!(
+        std::fs::read_to_string(file.path()).unwrap(),
+        include_str!("../../../docs/catalogue/museum.md"),
+        "`cargo catalogue museum --markdown docs/catalogue/museum.md` writes it"
+    );
+}
