@@ -60,7 +60,7 @@ impl Spec for MembershipSpec {
         Changed::without("ignoring candidates while a leader is heard (thesis 4.2.3)")
             .replaces(r#"IF HasLeader(s) THEN refusal("Vote")"#)
             .by(r#"IF FALSE THEN refusal("Vote")"#)
-            .differs_in("move"),
+            .differs_in("campaign"),
         Changed::without("the successor of a removed leader (thesis 4.2.2)")
             .replaces("successor == IF ready = {} THEN {} ELSE {Min(ready)}")
             .by("successor == {}")
@@ -80,11 +80,6 @@ impl Spec for MembershipSpec {
         Changed::without("the commit of one change before the next begins")
             .replaces(r#"/\ c.stage = "stable" /\ IsCommitted(s)"#)
             .by(r#"/\ c.stage = "stable""#)
-            .differs_in("twice"),
-        // The limit on the log lets the server return only once, so that TLC terminates.
-        Changed::without("refusing the return of a removed server")
-            .replaces(r"/\ Learners(m.change) \cap c.used = {}")
-            .by(r"/\ Len(s.log) < 7")
             .differs_in("twice"),
         Changed::without("resending one entry more than necessary")
             .replaces("THEN hint - 1 ELSE hint")

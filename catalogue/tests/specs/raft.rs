@@ -80,7 +80,7 @@ impl Spec for RaftSpec {
         Changed::without("one vote a term")
             .replaces(r"mayVote == m.term >= currentTerm[i] /\ voted \in {Nobody, m.from}")
             .by("mayVote == m.term >= currentTerm[i]")
-            .differs_in("election"),
+            .differs_in("election-two"),
         Changed::without("voting only for whose log is up to date (5.4.1)")
             .replaces(r"grants == mayVote /\ IsUpToDate(m.lastLogTerm, m.lastLogIndex, log[i])")
             .by("grants == mayVote")
@@ -198,6 +198,9 @@ fn size(instance: &Instance) -> Size {
     size.early_timers = instance.flag("Heartbeats");
     size.single_entries = instance.flag("SingleEntries");
     size.faults.lost_writes = instance.lost_writes();
+    // A short period of CheckQuorum needs heartbeats that are slower than elections. The terms would
+    // then grow forever after stabilisation.
+    size.early_safety = instance.number("CheckQuorum") > 0;
     let settings = &mut size.settings;
     settings.pre_vote = instance.flag("PreVoting");
     let heartbeats = instance.number("CheckQuorum");
