@@ -5,7 +5,7 @@
 //! * **Disks are atomic.** A step completes its disk writes and then sends its messages, with no
 //!   crash in between. Only the disk survives a crash. `--lost-writes` lifts this assumption.
 //! * **A restart reads a checkpoint.** The adapter rebuilds the disk from `DiskState::records`, and
-//!   panics unless the result equals the disk. A restart without a checkpoint is thus covered too.
+//!   fails unless the result equals the disk. A restart without a checkpoint is thus covered too.
 //! * **Process `i` is actor `i`.** The client is not an actor. With `n` processes, its id is `n`.
 //! * **Requests are messages** in the initial network, so they can be lost, delayed and repeated.
 //! * **Timeouts are those of real nodes**, from [`quorate::timing`], but do not grow under load.
@@ -23,7 +23,7 @@ use quorate::timing::{Durations, FALLBACK_TIMEOUT, Timeouts};
 use serde::{Deserialize, Serialize};
 use stateright::actor::{Actor, Envelope, Id, Out};
 
-use crate::assertions::{Assertions, Step, Violation};
+use crate::assertions::{Assertions, HAS_RECORDS, REBUILDS, Step, Violation};
 
 pub(crate) mod code;
 pub(crate) mod disk;
@@ -177,7 +177,7 @@ impl<P: Protocol + Clone> Node<P> {
         let mut commands = self.commands(before, &mut disk, out);
         driver.step(protocol, *me, input, &mut commands);
         driver.all_durable(protocol, *me, &mut commands);
-        self.check_disk(commands.disk, &driver.state);
+        self.check_disk(commands.disk, &driver.state, commands.out);
         commands.finish(driver.state)
     }
 
@@ -192,8 +192,8 @@ impl<P: Protocol + Clone> Node<P> {
     }
 
     /// The first input of a process whose disk has `saved`.
-    fn start(&self, saved: &Option<P::Durable>) -> Input<P> {
-        let recovered = saved.as_ref().map(|disk| self.read_checkpoint(disk));
+    fn start(&self, saved: &Option<P::Durable>, out: &mut Out<Self>) -> Input<P> {
+        let recovered = saved.as_ref().map(|disk| self.read_checkpoint(disk, out));
         let mut recovered = recovered.unwrap_or_default();
         if let Some(rewrite) = self.bug.recovered {
             rewrite(self.me, &mut recovered);
@@ -202,7 +202,7 @@ impl<P: Protocol + Clone> Node<P> {
     }
 
     /// What a node reads at a restart, once its store has replaced its log by a checkpoint.
-    fn read_checkpoint(&self, disk: &P::Durable) -> P::Durable {
+    fn read_checkpoint(&self, disk: &P::Durable, out: &mut Out<Self>) -> P::Durable {
         let mut records = disk.records();
         (self.bug.checkpoint)(&mut records);
         let mut recovered = P::Durable::default();
@@ -210,15 +210,27 @@ impl<P: Protocol + Clone> Node<P> {
             self.check_record(record);
             recovered.apply(record);
         }
-        assert_eq!(recovered, *disk, "a checkpoint does not rebuild the disk");
+        if !self.assertions.contains(REBUILDS) {
+            assert_eq!(recovered, *disk, "a checkpoint does not rebuild the disk");
+        } else if recovered != *disk {
+            self.report(REBUILDS, out);
+        }
         recovered
     }
 
     /// Once all writes are durable, the disk has what the process takes to be durable.
-    fn check_disk(&self, disk: &P::Durable, state: &P::State) {
-        if !self.bug.disk_may_diverge {
-            assert_eq!(*disk, self.protocol.durable(state), "a record is missing");
+    fn check_disk(&self, disk: &P::Durable, state: &P::State, out: &mut Out<Self>) {
+        let expected = self.protocol.durable(state);
+        if !self.assertions.contains(HAS_RECORDS) && !self.bug.disk_may_diverge {
+            assert_eq!(*disk, expected, "a record is missing");
+        } else if self.assertions.contains(HAS_RECORDS) && *disk != expected {
+            self.report(HAS_RECORDS, out);
         }
+    }
+
+    fn report(&self, assertion: &'static str, out: &mut Out<Self>) {
+        let violation = Message::Violation(Violation::Violated(assertion));
+        out.send(client(&self.protocol), violation);
     }
 
     fn check_record(&self, record: &RecordOf<P>) {
@@ -291,7 +303,8 @@ impl<P: Protocol + Clone> Actor for Node<P> {
 
     fn on_start(&self, _: Id, disk: &Option<P::Durable>, out: &mut Out<Self>) -> P::State {
         let mut state = Cow::Owned(self.protocol.initial(self.me));
-        self.handle(&mut state, self.start(disk), out);
+        let input = self.start(disk, out);
+        self.handle(&mut state, input, out);
         state.into_owned()
     }
 

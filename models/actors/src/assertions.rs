@@ -27,6 +27,11 @@ pub mod leaders;
 /// The reason that ends the run of a violated assertion.
 pub(crate) const REASON: &str = "The last step violates this assertion.";
 
+/// The adapter's own assertions, which it evaluates between steps. Without them, it panics instead,
+/// and the search must find the panic's run without its reductions.
+pub(crate) const HAS_RECORDS: &str = "each change of the durable state has its record";
+pub(crate) const REBUILDS: &str = "a checkpoint rebuilds the disk";
+
 /// The name of the witness that `--together` adds.
 const TOGETHER: &str = "the features take effect in one run";
 
@@ -160,6 +165,14 @@ impl<P: Protocol> Assertions<P> {
                 report(Violation::Occurred(name));
             }
         }
+    }
+
+    pub(crate) fn with_disk_checks(self) -> Self {
+        self.assert(HAS_RECORDS, |_| true).assert(REBUILDS, |_| true)
+    }
+
+    pub(crate) fn contains(&self, wanted: &str) -> bool {
+        self.iter().any(|(name, _)| name == wanted)
     }
 
     pub(crate) fn only(mut self, wanted: &str) -> Self {

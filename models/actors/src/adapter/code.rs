@@ -123,8 +123,8 @@ impl<P: Protocol, R: ?Sized> Code<P, R> {
     /// Those of a model's assertions that apply to this code.
     pub fn select(&self, all: Assertions<P>) -> Assertions<P> {
         let mut selected = match self.asserted {
-            Asserted::All => all,
-            Asserted::Only(name) => all.only(name),
+            Asserted::All => all.with_disk_checks(),
+            Asserted::Only(name) => all.with_disk_checks().only(name),
             Asserted::Nothing => Assertions::new(),
         };
         selected.demanded.clone_from(&self.demanded);

@@ -125,7 +125,7 @@ impl<P: Protocol + Clone> Disk<P> {
         };
         Node::apply(stepped, state, out);
         match self.hold_back.is_empty() {
-            true => node.check_disk(&disk, state),
+            true => node.check_disk(&disk, state, out),
             false => self.synced = Some(disk),
         }
     }
@@ -153,7 +153,8 @@ pub fn start_buffered<P: Protocol + Clone>(
     out: &mut Out<Node<P>>,
 ) -> P::State {
     let mut state = Cow::Owned(node.protocol.initial(node.me));
-    disk.handle(node, &mut state, (Some(node.start(saved)), 0), true, out);
+    let input = node.start(saved, out);
+    disk.handle(node, &mut state, (Some(input), 0), true, out);
     schedule_sync((node, lost), disk, &mut state, out);
     state.into_owned()
 }

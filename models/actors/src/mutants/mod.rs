@@ -22,6 +22,7 @@ mod links;
 #[doc(hidden)]
 pub mod members;
 mod raft_bugs;
+mod records;
 mod rollbacks;
 pub(crate) mod scenarios;
 mod single_decree;
@@ -371,6 +372,7 @@ pub fn two_phase_commit() -> Vec<Mutant<TwoPhaseCommit, dyn tpc::Rules>> {
             .at(pairs::of_commit("transactions,cooperative")),
     ];
     all.extend(commit::all());
+    all.extend(records::all(crate::sizes::TWO_PARTICIPANTS));
     all.extend(timers::two_phase_commit());
     all
 }
@@ -439,6 +441,7 @@ pub fn paxos() -> Vec<Mutant<Paxos, dyn paxos::Rules>> {
     all.extend(paxos_on());
     all.extend(single_decree::reads());
     all.extend(small::paxos());
+    all.extend(records::all(pairs::of_paxos("retries,restarts")));
     all.extend(timers::paxos());
     all
 }
@@ -546,6 +549,7 @@ fn raft_on<M: Forged>() -> Vec<Mutant<Raft<M>, dyn raft::Rules>> {
     all.extend(timers::raft());
     all.extend(deployed::raft());
     all.extend(links::raft());
+    all.extend(records::all(crate::sizes::TWO_DEPLOYED_SERVERS));
     all.extend(rollbacks::raft());
     all.extend(raft_bugs::of_log());
     all
@@ -637,6 +641,7 @@ fn multi_paxos_on<M: Forged>() -> Vec<Mutant<MultiPaxos<M>, dyn multi_paxos::Rul
     all.extend(timers::multi_paxos());
     all.extend(deployed::multi_paxos());
     all.extend(links::multi_paxos());
+    all.extend(records::all(crate::sizes::TWO_DEPLOYED_SERVERS));
     all.extend(rollbacks::multi_paxos());
     all.extend(slots::without_clients());
     all

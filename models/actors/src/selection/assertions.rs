@@ -8,7 +8,8 @@ use crate::assertions::Assertions;
 use crate::{multi_paxos, paxos, raft, two_phase_commit};
 
 fn names<P: Protocol>(assertions: &Assertions<P>) -> Vec<&'static str> {
-    assertions.iter().map(|(name, _)| name).collect()
+    let all = assertions.clone().with_disk_checks();
+    all.iter().map(|(name, _)| name).collect()
 }
 
 impl Model {
