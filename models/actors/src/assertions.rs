@@ -27,6 +27,9 @@ pub mod leaders;
 /// The reason that ends the run of a violated assertion.
 pub(crate) const REASON: &str = "The last step violates this assertion.";
 
+/// The words with which a run shows a node's report of a violation.
+pub(crate) const VIOLATION: &str = "a violation of";
+
 /// The adapter's own assertions, which it evaluates between steps. Without them, it panics instead,
 /// and the search must find the panic's run without its reductions.
 pub(crate) const HAS_RECORDS: &str = "each change of the durable state has its record";
@@ -241,7 +244,7 @@ pub enum Violation {
 impl Debug for Violation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Violated(name) => write!(f, "a violation of “{name}”"),
+            Self::Violated(name) => write!(f, "{VIOLATION} “{name}”"),
             Self::Occurred(name) => write!(f, "the event “{name}”"),
         }
     }

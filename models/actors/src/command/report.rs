@@ -269,7 +269,8 @@ fn print_verdict(property: &PropertyReport, names: &str, is_expected: bool) {
 /// The effects of a run's last step, which are what an assertion has read.
 fn last_effects(run: &RunReport) -> Vec<String> {
     let events = run.steps.last().into_iter().flat_map(|step| &step.events);
-    events.map(|event| format!("       {event}")).collect()
+    let effects = events.filter(|event| !event.contains(assertions::VIOLATION));
+    effects.map(|event| format!("       {event}")).collect()
 }
 
 /// A counterexample, followed by the reason why it violates its property.
