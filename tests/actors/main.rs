@@ -17,6 +17,7 @@ mod mutants;
 mod one_model;
 mod own_rules;
 mod pace;
+mod pairs;
 mod reports;
 mod sample;
 mod scenarios;

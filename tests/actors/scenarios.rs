@@ -18,20 +18,14 @@ fn claims(model: &Model, is_witness: bool) -> Vec<&'static str> {
 
 /// The mutants that a line detects although they have another size as their default.
 fn also_detected(flags: &str) -> &'static [&'static str] {
-    let is_small = flags.contains("--servers=") && flags.ends_with("--lost-writes=lazy");
-    if flags.contains("--live --lost-writes") {
+    if flags.contains("--scenario=writes") {
+        // Every pair has restarts.
+        &["checkpoint-omits-a-record"]
+    } else if flags.contains("--live --lost-writes") {
         // These lines are for the forgotten syncs that `tools/mutants actors` plants.
         &["idles-after-compaction"]
-    } else if !is_small {
-        &[]
-    } else if flags.contains("--scenario=membership") {
-        &["stays-joint", "old-majority-commits"]
-    } else if !flags.contains("--live") {
-        &["evicts-early"]
-    } else if flags.contains("--scenario=eviction") {
-        &["evicts-early", "ignores-applied-retries"]
     } else {
-        &["restores-no-sessions", "ignores-applied-retries"]
+        &[]
     }
 }
 
@@ -39,12 +33,15 @@ fn also_detected(flags: &str) -> &'static [&'static str] {
 #[ignore = "slow: .ci/nightly runs it"]
 fn the_default_scenarios_detect_their_mutants_and_each_line_and_property_can_fail() {
     let [mut expected, mut detected, mut claimed, mut broken] = [(); 4].map(|()| BTreeSet::new());
-    for (flags, logs) in Model::scenario_lines(false) {
+    let usual = Model::scenario_lines(false);
+    let all = Model::scenario_lines(true);
+    let is_deep = |size: &str| all[usual.len()..].iter().any(|it| it.0 == size);
+    for (flags, logs) in usual.clone() {
         for model in logs {
             let log = model.names().command;
             claimed.extend(claims(&model, false).into_iter().map(|it| (log, it)));
             let mut mutants = model.mutant_sizes();
-            mutants.retain(|it| it.1.contains("--scenario"));
+            mutants.retain(|it| it.1.contains("--scenario") && !is_deep(it.1));
             expected.extend(mutants.iter().map(|it| (log, it.0)));
             mutants.retain(|it| it.1 == flags || also_detected(flags).contains(&it.0));
             assert!(!mutants.is_empty(), "{log} {flags} has no mutant");

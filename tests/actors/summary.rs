@@ -124,6 +124,9 @@ fn the_default_run_detects_every_mutant_and_each_of_its_lines_and_properties_can
             if flags.contains("--broken-links") {
                 all.push("waits-for-every-server");
             }
+            if Row::pairs().iter().any(|row| row.flags == flags) {
+                all.push("omits-forced-records");
+            }
             assert!(!all.is_empty(), "{line}has no mutant");
             for mutant in all {
                 // A mutant alone would make the disks atomic.

@@ -73,6 +73,10 @@ pub fn requests<P: Protocol>(workload: &Workload, clients: Id) -> Vec<Envelope<M
 }
 
 /// An actor of the model.
+#[expect(
+    clippy::large_enum_variant,
+    reason = "actors are few, and not part of a state"
+)]
 pub enum Member<P: Replicated> {
     Site(Site<P>),
     /// Chooses a workload, and sends its requests.

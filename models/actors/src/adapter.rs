@@ -23,7 +23,7 @@ use quorate::timing::{Durations, FALLBACK_TIMEOUT, Timeouts};
 use serde::{Deserialize, Serialize};
 use stateright::actor::{Actor, Envelope, Id, Out};
 
-use crate::assertions::{Assertions, HAS_RECORDS, REBUILDS, Step, Violation};
+use crate::assertions::{Assertions, HAS_RECORDS, Observation, REBUILDS, Step};
 
 pub(crate) mod code;
 pub(crate) mod disk;
@@ -39,9 +39,9 @@ pub use symmetry::renamed;
 pub enum Message<M, R, O> {
     /// A message from one process to another.
     Peer(M),
-    /// A report to the client that a step has violated an [assertion](crate::assertions).
+    /// A report to the history, for example that a step has violated an [assertion](crate::assertions).
     #[serde(skip)]
-    Violation(Violation),
+    Observation(Observation),
     /// A request from the client.
     #[serde(untagged)]
     Request(R),
@@ -229,8 +229,8 @@ impl<P: Protocol + Clone> Node<P> {
     }
 
     fn report(&self, assertion: &'static str, out: &mut Out<Self>) {
-        let violation = Message::Violation(Violation::Violated(assertion));
-        out.send(client(&self.protocol), violation);
+        let observation = Message::Observation(Observation::Violated(assertion));
+        out.send(client(&self.protocol), observation);
     }
 
     fn check_record(&self, record: &RecordOf<P>) {
@@ -259,7 +259,7 @@ impl<P: Protocol + Clone> Node<P> {
             Message::Request(request) if (self.admits)(state, &request) => {
                 Some(Input::Submit(request))
             }
-            Message::Request(_) | Message::Output(_) | Message::Violation(_) => None,
+            Message::Request(_) | Message::Output(_) | Message::Observation(_) => None,
         }
     }
 
@@ -412,7 +412,7 @@ impl<P: Protocol + Clone> Outside<P> for Commands<'_, P> {
         }
         let step = Step::new(self.node.me, &*self.before, input, effects, after);
         let client = client(&self.node.protocol);
-        let report = |it| self.out.send(client, Message::Violation(it));
+        let report = |it| self.out.send(client, Message::Observation(it));
         self.node.assertions.observe_step(&step, report);
         // Only a report of durability leads to a further call, and copying a state takes long.
         let asks = |effect: &Effect<P>| matches!(effect, Effect::ReportDurable(_));
@@ -433,7 +433,7 @@ impl<M: Debug, R: Debug, O: Debug> Debug for Message<M, R, O> {
             Self::Peer(message) => message.fmt(f),
             Self::Request(request) => request.fmt(f),
             Self::Output(output) => output.fmt(f),
-            Self::Violation(violation) => violation.fmt(f),
+            Self::Observation(observation) => observation.fmt(f),
         }
     }
 }

@@ -144,34 +144,35 @@ impl<P: Protocol> Assertions<P> {
     }
 
     /// Calls `report` for each assertion that `step` violates, and each demanded event that it has.
-    pub(crate) fn observe_step(&self, step: &Step<'_, P>, mut report: impl FnMut(Violation)) {
+    pub(crate) fn observe_step(&self, step: &Step<'_, P>, mut report: impl FnMut(Observation)) {
         for (name, holds) in self.iter() {
             if !holds(step) {
-                report(Violation::Violated(name));
+                report(Observation::Violated(name));
             }
         }
         for occurrence in &self.demanded {
             if let Occurrence::Step(name, occurs) = occurrence
                 && occurs(step)
             {
-                report(Violation::Occurred(name));
+                report(Observation::Occurred(name));
             }
         }
     }
 
     /// The same for the records that a step leaves unsynced.
-    pub(crate) fn observe_queue(&self, queue: &HoldBack<P>, mut report: impl FnMut(Violation)) {
+    pub(crate) fn observe_queue(&self, queue: &HoldBack<P>, mut report: impl FnMut(Observation)) {
         for occurrence in &self.demanded {
             if let Occurrence::Queue(name, occurs) = occurrence
                 && occurs(queue)
             {
-                report(Violation::Occurred(name));
+                report(Observation::Occurred(name));
             }
         }
     }
 
     pub(crate) fn with_disk_checks(self) -> Self {
-        self.assert(HAS_RECORDS, |_| true).assert(REBUILDS, |_| true)
+        self.assert(HAS_RECORDS, |_| true)
+            .assert(REBUILDS, |_| true)
     }
 
     pub(crate) fn contains(&self, wanted: &str) -> bool {
@@ -191,11 +192,11 @@ impl<P: Protocol> Assertions<P> {
     }
 
     /// Adds one invariant for each assertion. The history must record every
-    /// [`Message::Violation`](crate::adapter::Message::Violation) in the set that `violations` reads.
+    /// [`Message::Observation`](crate::adapter::Message::Observation) in the set that `observations` reads.
     pub fn add_to<A, H>(
         &self,
         mut check: ModelCheck<ActorModel<A, (), H>>,
-        violations: fn(&H) -> &Violations,
+        observations: fn(&H) -> &Observations,
     ) -> ModelCheck<ActorModel<A, (), H>>
     where
         A: CheckableActor,
@@ -205,7 +206,7 @@ impl<P: Protocol> Assertions<P> {
             check = check
                 .invariant(name, |it| {
                     it.history(move |history| {
-                        !violations(history).contains(&Violation::Violated(name))
+                        !observations(history).contains(&Observation::Violated(name))
                     })
                 })
                 .describe_violation(name, |_| vec![REASON.to_owned()]);
@@ -213,12 +214,12 @@ impl<P: Protocol> Assertions<P> {
         if self.demanded.is_empty() {
             return check;
         }
-        let mut events = Violations::new();
+        let mut events = Observations::new();
         for Occurrence::Step(name, _) | Occurrence::Queue(name, _) in &self.demanded {
-            events.insert(Violation::Occurred(name));
+            events.insert(Observation::Occurred(name));
         }
         check.witness(TOGETHER, |it| {
-            it.history(move |history| violations(history).is_superset(&events))
+            it.history(move |history| observations(history).is_superset(&events))
         })
     }
 }
@@ -234,14 +235,14 @@ impl<P: Protocol> Debug for Assertions<P> {
 /// A node's report to the history about its step.
 #[derive(Clone, Copy, Eq, Hash, Ord, PartialEq, PartialOrd)]
 #[non_exhaustive]
-pub enum Violation {
+pub enum Observation {
     /// The step has violated the assertion of this name.
     Violated(&'static str),
     /// The step has this event, which a witness demands.
     Occurred(&'static str),
 }
 
-impl Debug for Violation {
+impl Debug for Observation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Violated(name) => write!(f, "{VIOLATION} “{name}”"),
@@ -250,41 +251,41 @@ impl Debug for Violation {
     }
 }
 
-/// The assertions that a run has violated.
-pub type Violations = BTreeSet<Violation>;
+/// The assertions that a run has violated, and the demanded events that it has had.
+pub type Observations = BTreeSet<Observation>;
 
-/// Lets a history that is a plain collection also record violations. It dereferences to `H`.
+/// Lets a history that is a plain collection also record observations. It dereferences to `H`.
 #[derive(Clone, Default, Eq, Hash, PartialEq)]
-pub struct WithViolations<H> {
+pub struct WithObservations<H> {
     history: H,
-    violations: Violations,
+    observations: Observations,
 }
 
-impl<H: Clone> WithViolations<H> {
-    /// The assertions that the run has violated.
-    pub fn violations(&self) -> &Violations {
-        &self.violations
+impl<H: Clone> WithObservations<H> {
+    /// The observations of the run so far.
+    pub fn observations(&self) -> &Observations {
+        &self.observations
     }
 
-    /// The history after a further violation.
+    /// The history after a further observation.
     #[must_use]
-    pub fn with_violation(&self, violation: Violation) -> Self {
+    pub fn with_observation(&self, observation: Observation) -> Self {
         let mut next = self.clone();
-        next.violations.insert(violation);
+        next.observations.insert(observation);
         next
     }
 
-    /// Replaces the collection, and keeps the violations.
+    /// Replaces the collection, and keeps the observations.
     #[must_use]
     pub fn with_history(&self, history: H) -> Self {
         Self {
             history,
-            violations: self.violations.clone(),
+            observations: self.observations.clone(),
         }
     }
 }
 
-impl<H> Deref for WithViolations<H> {
+impl<H> Deref for WithObservations<H> {
     type Target = H;
 
     fn deref(&self) -> &H {
@@ -292,13 +293,13 @@ impl<H> Deref for WithViolations<H> {
     }
 }
 
-impl<H> DerefMut for WithViolations<H> {
+impl<H> DerefMut for WithObservations<H> {
     fn deref_mut(&mut self) -> &mut H {
         &mut self.history
     }
 }
 
-impl<'a, T> IntoIterator for &'a WithViolations<BTreeSet<T>> {
+impl<'a, T> IntoIterator for &'a WithObservations<BTreeSet<T>> {
     type Item = &'a T;
     type IntoIter = std::collections::btree_set::Iter<'a, T>;
 
@@ -307,8 +308,8 @@ impl<'a, T> IntoIterator for &'a WithViolations<BTreeSet<T>> {
     }
 }
 
-/// Omits the violations, because a report names them as properties.
-impl<H: Debug> Debug for WithViolations<H> {
+/// Omits the observations, because a report names them as properties.
+impl<H: Debug> Debug for WithObservations<H> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.history.fmt(f)
     }

@@ -37,7 +37,7 @@ use quorate::replicated_log::{Entry, Limits, Proposal, Register, Request, StateM
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes};
 use quorate_actors::alarms::NO_ALARM;
-use quorate_actors::assertions::{Assertions, WithViolations};
+use quorate_actors::assertions::{Assertions, WithObservations};
 use quorate_actors::office::Office;
 use quorate_actors::settings::{CLIENT_RETRY, MESSAGE_BYTES_MAX};
 use quorate_checker::{Liveness, ModelCheck, Running};
@@ -121,7 +121,7 @@ pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos,
     let new_requests = envelopes(&model.actors, new_requests);
 
     let check = safety(with_explanations(model, size), size);
-    let check = assertions.add_to(check, History::violations);
+    let check = assertions.add_to(check, History::observations);
     let check = check
         .partial_synchrony()
         .resolution(size.settings.resolution());
@@ -214,14 +214,14 @@ fn bounds(mut check: Phased, size: Size) -> Phased {
 // The client and the history
 
 /// The entries that servers have reported as chosen, with their slots. A crash does not erase them.
-pub type History = WithViolations<Chosen<u8>>;
+pub type History = WithObservations<Chosen<u8>>;
 
 type Chosen<C> = BTreeSet<(Slot, Entry<C>)>;
 
 fn record(_: &(), history: &History, sent: Envelope<&MessageOf<MultiPaxos>>) -> Option<History> {
     match sent.msg {
         Message::Output(output) => Some(history.with_history(with_chosen(history, output)?)),
-        Message::Violation(violation) => Some(history.with_violation(*violation)),
+        Message::Observation(observation) => Some(history.with_observation(*observation)),
         _ => None,
     }
 }

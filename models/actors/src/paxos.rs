@@ -35,7 +35,7 @@ use quorate::paxos::{Learner, Output, Progress, Proposer, Quorums, Request, Rule
 use quorate::timing::PaxosTimeouts;
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes};
-use quorate_actors::assertions::WithViolations;
+use quorate_actors::assertions::WithObservations;
 use quorate_actors::faults::LostWrites;
 use quorate_checker::{Liveness, ModelCheck, Running};
 use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
@@ -99,7 +99,7 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
     assertions.attach(&mut model.actors);
 
     let check = safety(with_explanations(model), size);
-    let check = assertions.add_to(check, Chosen::violations);
+    let check = assertions.add_to(check, Chosen::observations);
     let check = check.partial_synchrony().with_durations();
     let check = liveness(check, size);
     with_hints(bounds(check, size), size)
@@ -185,7 +185,7 @@ fn bounds(mut check: Phased, size: Size) -> Phased {
 // The client, and the record of chosen values
 
 /// The values that any process has reported as chosen. A crash does not erase them.
-pub type Chosen = WithViolations<BTreeSet<char>>;
+pub type Chosen = WithObservations<BTreeSet<char>>;
 
 fn record(_: &(), chosen: &Chosen, envelope: Envelope<&MessageOf<Paxos>>) -> Option<Chosen> {
     match envelope.msg {
@@ -194,7 +194,7 @@ fn record(_: &(), chosen: &Chosen, envelope: Envelope<&MessageOf<Paxos>>) -> Opt
             next.insert(*value);
             Some(next)
         }
-        Message::Violation(violation) => Some(chosen.with_violation(*violation)),
+        Message::Observation(observation) => Some(chosen.with_observation(*observation)),
         _ => None,
     }
 }

@@ -9,12 +9,12 @@ use quorate_checker::ModelCheck;
 use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
 
 use crate::adapter::{DefaultTimeouts, Message, MessageOf, Node, envelopes, names};
-use crate::assertions::{Assertions, Step, WithViolations};
+use crate::assertions::{Assertions, Step, WithObservations};
 use crate::faults::LostWrites;
 
 /// The history of a [`ProtocolModel`]: every output so far, with the process that emitted it. A
 /// crash does not erase it. It dereferences to the set.
-pub type Outputs<P> = WithViolations<BTreeSet<(ProcessId, <P as Protocol>::Output)>>;
+pub type Outputs<P> = WithObservations<BTreeSet<(ProcessId, <P as Protocol>::Output)>>;
 
 /// A Stateright actor model of any [`Protocol`], with one actor for each process.
 ///
@@ -131,7 +131,7 @@ where
             .max_crashes(1)
             .record_msg_out(record_output::<P>);
         let check = ModelCheck::erased(model).actor_names(names);
-        let check = self.assertions.add_to(check, Outputs::<P>::violations);
+        let check = self.assertions.add_to(check, Outputs::<P>::observations);
         if self.has_atomic_disks {
             return check;
         }
@@ -146,7 +146,7 @@ fn record_output<P: Protocol>(
 ) -> Option<Outputs<P>> {
     let output = match envelope.msg {
         Message::Output(output) => output,
-        Message::Violation(violation) => return Some(outputs.with_violation(*violation)),
+        Message::Observation(observation) => return Some(outputs.with_observation(*observation)),
         Message::Peer(_) | Message::Request(_) => return None,
     };
     let process = ProcessId(usize::from(envelope.src) as u16);

@@ -39,7 +39,7 @@ use quorate::raft::{
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes};
 use quorate_actors::alarms::NO_ALARM;
-use quorate_actors::assertions::{Assertions, Violations};
+use quorate_actors::assertions::{Assertions, Observations};
 use quorate_actors::office::Office;
 use quorate_actors::settings::{CLIENT_RETRY, MESSAGE_BYTES_MAX};
 use quorate_checker::{Liveness, ModelCheck, PerRound, Running};
@@ -122,7 +122,7 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
     let new_requests = envelopes(&model.actors, new_requests);
 
     let check = safety(with_explanations(model, size), size);
-    let check = assertions.add_to(check, |history| &history.violations);
+    let check = assertions.add_to(check, |history| &history.observations);
     let check = check
         .partial_synchrony()
         .resolution(size.settings.resolution());
@@ -219,15 +219,15 @@ pub struct History {
     leaders: PerRound<Id>,
     /// Maps each committed entry's (index, term) to the lowest term in which a server committed it.
     committed: BTreeMap<(Index, Term), Term>,
-    violations: Violations,
+    observations: Observations,
 }
 
 fn record(_: &(), history: &History, envelope: Envelope<&MessageOf<Raft>>) -> Option<History> {
     match envelope.msg {
         Message::Output(output) => history.after(envelope.src, output),
-        Message::Violation(violation) => {
+        Message::Observation(observation) => {
             let mut next = history.clone();
-            next.violations.insert(*violation);
+            next.observations.insert(*observation);
             Some(next)
         }
         _ => None,

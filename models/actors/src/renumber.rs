@@ -38,7 +38,7 @@ where
     (functions.state(mapped).storage(mapped)).message(|message, to| match message {
         Message::Peer(it) => Message::Peer(mapped(it, to)),
         Message::Output(it) => Message::Output(mapped(it, to)),
-        Message::Request(_) | Message::Violation(_) => message.clone(),
+        Message::Request(_) | Message::Observation(_) => message.clone(),
     })
 }
 

@@ -38,7 +38,7 @@ use quorate::two_phase_commit::{
 };
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes};
-use quorate_actors::assertions::Violations;
+use quorate_actors::assertions::Observations;
 use quorate_actors::faults::LostWrites;
 use quorate_checker::{Liveness, ModelCheck, Running};
 use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork, Network};
@@ -113,7 +113,7 @@ pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhas
     assertions.attach(&mut model.actors);
 
     let check = safety(with_explanations(model, size), size);
-    let check = assertions.add_to(check, |history| &history.violations);
+    let check = assertions.add_to(check, |history| &history.observations);
     let check = check.partial_synchrony().with_durations();
     let check = liveness(check, size);
     with_hints(bounds(check, size), size)
@@ -213,7 +213,7 @@ pub struct History {
     /// Whether a restarted coordinator has begun a transaction. That retires those of its earlier
     /// run, which the restart has aborted without an output.
     has_new_epoch: bool,
-    violations: Violations,
+    observations: Observations,
 }
 
 impl History {
@@ -281,7 +281,7 @@ fn record(
             next.has_new_epoch = true;
             true
         }
-        Message::Violation(violation) => next.violations.insert(*violation),
+        Message::Observation(observation) => next.observations.insert(*observation),
         _ => return None,
     };
     Some(next)

@@ -167,7 +167,7 @@ fn schedule_sync<P: Protocol + Clone>(
     out: &mut Out<Node<P>>,
 ) {
     let has_sent = out.iter().any(|command| match command {
-        Command::Send(_, message) => !matches!(message, Message::Violation(_)),
+        Command::Send(_, message) => !matches!(message, Message::Observation(_)),
         _ => false,
     });
     if lost == LostWrites::Lazy && !has_sent {
@@ -176,7 +176,7 @@ fn schedule_sync<P: Protocol + Clone>(
         }
     }
     let client = super::client(&node.protocol);
-    let report = |it| out.send(client, Message::Violation(it));
+    let report = |it| out.send(client, Message::Observation(it));
     node.assertions.observe_queue(&disk.hold_back, report);
     match disk.hold_back.is_empty() {
         true if out.iter().any(|it| matches!(it, Command::Save(_))) => out.remove_random(SYNC),

@@ -30,6 +30,6 @@ where
             Message::Peer(it) => Message::Peer(permuted(it, to)),
             Message::Request(it) => Message::Request(permuted(it, to)),
             Message::Output(it) => Message::Output(permuted(it, to)),
-            Message::Violation(it) => Message::Violation(*it),
+            Message::Observation(it) => Message::Observation(*it),
         })
 }

@@ -370,6 +370,19 @@ pub fn two_phase_commit() -> Vec<Mutant<TwoPhaseCommit, dyn tpc::Rules>> {
                 "a participant does not answer a peer in doubt",
             )
             .at(pairs::of_commit("transactions,cooperative")),
+        Code::<TwoPhaseCommit, _>::tampering(|state, input| {
+            if let (tpc::State::Coordinator(own), Input::Receive { message, .. }) = (state, input)
+                && let tpc::Message::Vote { transaction, .. } = message
+            {
+                transaction.epoch = own.epoch;
+            }
+        })
+        .named(
+            "counts-votes-of-an-earlier-run",
+            "validity",
+            "a restarted coordinator matches a vote by its transaction's number alone",
+        )
+        .at(pairs::of_commit("transactions,new-epoch")),
     ];
     all.extend(commit::all());
     all.extend(records::all(crate::sizes::TWO_PARTICIPANTS));

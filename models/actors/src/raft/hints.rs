@@ -20,7 +20,7 @@ impl History {
         Self {
             leaders: self.leaders.renumbered(to),
             committed: self.committed.iter().map(entry).collect(),
-            violations: self.violations.clone(),
+            observations: self.observations.clone(),
         }
     }
 }

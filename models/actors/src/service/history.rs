@@ -8,7 +8,7 @@ use derive_where::derive_where;
 use itertools::Itertools;
 use quorate::raft::OrMembership;
 use quorate::replicated_log::{Index, Proposal, Ticket};
-use quorate_actors::assertions::Violations;
+use quorate_actors::assertions::Observations;
 use stateright::actor::Envelope;
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester};
 
@@ -40,8 +40,8 @@ pub trait Record<L: Log>: Clone + Debug + Hash + PartialEq + Send + Sync + 'stat
 
     fn log(&self) -> &L::History;
 
-    /// The assertions that the servers' steps have violated.
-    fn violations(&self) -> &Violations;
+    /// What the servers have reported about their steps.
+    fn observations(&self) -> &Observations;
 
     /// The lines that end a counterexample.
     fn describe(&self) -> Vec<String>;
@@ -56,7 +56,7 @@ pub struct History<L: Log> {
     /// The tester does not reveal its contents, so properties and reports read this record.
     pub(super) calls: BTreeMap<Ticket, Call<L::Machine>>,
     log: L::History,
-    violations: Violations,
+    observations: Observations,
 }
 
 /// A client's request, and its outcome so far.
@@ -119,7 +119,7 @@ impl<L: Log> Record<L> for History<L> {
             tester: LinearizabilityTester::default(),
             calls: BTreeMap::new(),
             log: L::first_history(),
-            violations: Violations::new(),
+            observations: Observations::new(),
         }
     }
 
@@ -145,16 +145,16 @@ impl<L: Log> Record<L> for History<L> {
         &self.log
     }
 
-    fn violations(&self) -> &Violations {
-        &self.violations
+    fn observations(&self) -> &Observations {
+        &self.observations
     }
 
     fn after_sending(&self, sent: Envelope<&Message<L>>) -> Option<Self> {
         match sent.msg {
             Message::Request(request) => self.with_request(request),
-            Message::Violation(violation) => {
+            Message::Observation(observation) => {
                 let mut next = self.clone();
-                next.violations.insert(*violation);
+                next.observations.insert(*observation);
                 Some(next)
             }
             Message::Report(output) => Some(Self {

@@ -150,7 +150,7 @@ fn with_invariants<L: LogInvariants, H: Record<L>>(
     check = reads::add_invariant(check, scenario);
     check = stranger::add_properties(check, scenario);
     check = L::add_invariants(check, scenario, code.rules);
-    Ok((assertions.add_to(check, H::violations), prefix.last))
+    Ok((assertions.add_to(check, H::observations), prefix.last))
 }
 
 /// Calls `check` with the nodes' Raft.

@@ -213,7 +213,7 @@ impl<L: Log> Server<L> {
                     Message::Response(_)
                     | Message::Report(_)
                     | Message::Note(_)
-                    | Message::Violation(_) => return None,
+                    | Message::Observation(_) => return None,
                 };
                 Deliver { src, dst, msg }
             }
@@ -344,8 +344,11 @@ impl<L: Log> Server<L> {
                     }
                 }
                 Command::Send(_, adapter::Message::Output(output)) => self.route(output, out),
-                Command::Send(_, adapter::Message::Violation(violation)) => {
-                    out.send(self.scenario.operator_id(), Message::Violation(violation));
+                Command::Send(_, adapter::Message::Observation(observation)) => {
+                    out.send(
+                        self.scenario.operator_id(),
+                        Message::Observation(observation),
+                    );
                 }
                 Command::SetTimer(timer, range) => self.set_timer(state, timer, range, out),
                 Command::CancelTimer(replicated_log::Timer::Election) => {

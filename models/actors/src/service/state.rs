@@ -5,7 +5,7 @@ use std::fmt::{self, Debug};
 use derive_where::derive_where;
 use quorate::protocol::ProcessId;
 use quorate::replicated_log::{Origin, Ticket};
-use quorate_actors::assertions::Violation;
+use quorate_actors::assertions::Observation;
 use quorate_checker::shown::Fact;
 use stateright::actor::Id;
 
@@ -85,8 +85,8 @@ pub enum Message<L: Log> {
     Report(L::Output),
     /// A server's report for the witnesses of a walk.
     Note(Note),
-    /// A server's report that its step has violated an assertion.
-    Violation(Violation),
+    /// A server's report about its step, for the assertions.
+    Observation(Observation),
 }
 
 /// An actor's timers.
@@ -219,7 +219,7 @@ impl<L: Log> Debug for Message<L> {
             Self::Response(response) => response.fmt(f),
             Self::Report(output) => output.fmt(f),
             Self::Note(note) => note.fmt(f),
-            Self::Violation(violation) => violation.fmt(f),
+            Self::Observation(observation) => observation.fmt(f),
         }
     }
 }

@@ -12,7 +12,7 @@ pub(super) fn with_hints(check: Phased, size: Size) -> Phased {
         renamed(it).history(|history, to| {
             let mut renamed = History {
                 has_new_epoch: history.has_new_epoch,
-                violations: history.violations.clone(),
+                observations: history.observations.clone(),
                 ..History::default()
             };
             for &(transaction, id) in &history.voted_yes {

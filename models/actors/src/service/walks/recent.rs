@@ -7,7 +7,7 @@ use std::sync::Arc;
 use derive_where::derive_where;
 use quorate::raft::OrMembership;
 use quorate::replicated_log::{Index, Term, Ticket};
-use quorate_actors::assertions::Violations;
+use quorate_actors::assertions::Observations;
 use stateright::actor::{Envelope, Id};
 
 use super::super::client::addressee;
@@ -43,7 +43,7 @@ pub struct Recent<L: Log> {
     events: u32,
     /// The number of commands and queries that have returned.
     pub(super) operations: u64,
-    violations: Violations,
+    observations: Observations,
 }
 
 #[derive(Clone, Debug, Hash, PartialEq)]
@@ -68,20 +68,20 @@ impl<L: Log<Machine = Versioned>> Record<L> for Recent<L> {
             target: None,
             events: 0,
             operations: 0,
-            violations: Violations::new(),
+            observations: Observations::new(),
         }
     }
 
-    fn violations(&self) -> &Violations {
-        &self.violations
+    fn observations(&self) -> &Observations {
+        &self.observations
     }
 
     fn after_sending(&self, sent: Envelope<&Message<L>>) -> Option<Self> {
         match sent.msg {
             Message::Request(request) => self.with_request(request),
-            Message::Violation(violation) => {
+            Message::Observation(observation) => {
                 let mut next = self.clone();
-                next.violations.insert(*violation);
+                next.observations.insert(*observation);
                 Some(next)
             }
             Message::Report(output) => match output.clone().into() {
