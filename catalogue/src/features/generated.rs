@@ -14,7 +14,7 @@ pub const TOGETHER: &str = "the features and the fault occur together in one run
 
 /// The checker looks for a run that uses all of an instance's features. It gives up after visiting
 /// this many states.
-pub(super) const TOGETHER_STATES_MAX: usize = 150_000;
+pub(super) const TOGETHER_STATES_MAX: usize = 400_000;
 
 /// An instance that is generated from a combination of features.
 pub(crate) struct Generated {

@@ -11,7 +11,6 @@ use quorate_actors::multi_paxos::assertions::{
 };
 use quorate_actors::mutants::multi_paxos_with_scenarios;
 use quorate_system::reduction::SPENT;
-use quorate_system::refinement::REFINES;
 
 use super::properties::{
     AGREEMENT, APPLIED_ONCE, ENDS, FETCHES, GROWS, LATER_LEADERS, LINEARIZABLE, NOT_FORGED,
@@ -19,6 +18,7 @@ use super::properties::{
 };
 use crate::logs::goals::{SERVES, SETTLES};
 use crate::mutant;
+use crate::refinement::REFINES;
 
 type Mutant = mutant::Mutant<&'static dyn Rules, MultiPaxos<Register, &'static dyn Rules>>;
 

@@ -95,9 +95,3 @@ pub use {
     model::shown::{OfSystem, Processes},
     reductions::symmetry::orbits,
 };
-
-/// The name by which a mutant refers to the refinement check, which runs on the actor models.
-#[doc(hidden)]
-pub mod refinement {
-    pub const REFINES: &str = "refinement";
-}

@@ -19,6 +19,10 @@ fn every_property_of_every_instance_and_mutant_has_a_title_of_its_own() {
             let opened = model.open(Subject::Instance(listed.instance), &flags);
             names.extend(opened.unwrap().exhibit.claims().iter().map(|it| it.name));
         }
+        // So are those of the assertions, which belong to the actor models.
+        let all = quorate_actors::selection::Model::all();
+        let assertions = all.iter().flat_map(|it| it.assertions()).collect_vec();
+        names.retain(|name| !assertions.contains(name));
         let names = names.into_iter().unique().collect_vec();
         for name in &names {
             let entries = presentation.titles.lines().filter(|line| line == name);

@@ -55,7 +55,13 @@ pub fn add_goals<L: Log, H: Record<L>>(check: Check<L, H>, scenario: &Scenario) 
         );
     }
     if !scenario.live {
-        check = check.skip(goal_names(scenario)).merging();
+        check = check.skip(goal_names(scenario));
+        // Two clients can fill two logs in either order. A merged state then mixes acknowledgements of
+        // both orders, so the search would only fall back to one without merging.
+        let is_mixed = scenario.servers == 2 && scenario.scripts.len() > 1;
+        if !is_mixed || scenario.changes_members() {
+            check = check.merging();
+        }
     } else if scenario.orders_links() {
         check = check.ordered_links();
     } else if !scenario.early_safety {
