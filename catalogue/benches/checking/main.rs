@@ -26,7 +26,6 @@ use criterion::{
     BenchmarkGroup, BenchmarkId, Criterion, SamplingMode, Throughput, criterion_group,
     criterion_main,
 };
-use quorate::two_phase_commit::{Published, TwoPhaseCommit};
 use quorate_actors::mutants::Code;
 use quorate_actors::raft;
 use quorate_actors::selection::{Model as ActorModel, Simulation};
@@ -39,6 +38,7 @@ use quorate_checker::{
 };
 use quorate_models::atomic_commit::application::Clients;
 use quorate_models::catalogue;
+use quorate_models::two_phase_commit::mutants::{MutatedTwoPhaseCommit, unmutated};
 use quorate_models::two_phase_commit::parameters::{INSTANCES, Parameters};
 use quorate_models::two_phase_commit::{
     Model, {self as model_of},
@@ -56,13 +56,13 @@ mod selection;
 
 use gray_lamport::TwoPhase;
 
-type System = Model<TwoPhaseCommit>;
+type System = Model<MutatedTwoPhaseCommit>;
 
 fn system(parameters: &Parameters) -> Claimed<System> {
-    model_of::model(parameters, model_of::protocol(parameters, Published))
+    model_of::model(parameters, unmutated(parameters))
 }
 
-fn actors(parameters: &Parameters) -> Claimed<ActorSystem<TwoPhaseCommit, Clients>> {
+fn actors(parameters: &Parameters) -> Claimed<ActorSystem<MutatedTwoPhaseCommit, Clients>> {
     ActorSystem::with_properties(system(parameters))
 }
 
