@@ -38,6 +38,8 @@ properties! {
     /// Every abstract action of a step is enabled, and the processes then agree with the abstract
     /// state.
     pub REFINES = "refinement", title "Refinement: every step follows the abstract protocol";
+    /// The witness of Paxos and Multi-Paxos.
+    LEARNS = "a value is learned";
 }
 
 /// The line of the catalogue's summary.

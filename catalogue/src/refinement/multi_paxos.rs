@@ -10,10 +10,11 @@ use quorate_actors::shown;
 use quorate_checker::check::AnyModel;
 use quorate_proofs::{Element, PAXOS};
 
+use super::LEARNS;
 use super::check::refining;
 use super::history::{AbstractState, Abstraction, Mapping};
 use super::operator::{COMPACTS, INSTALLS, Operator, TRANSFERS};
-use super::paxos::{LEARNS, acceptor_mismatch, learn};
+use super::paxos::{acceptor_mismatch, learn};
 use super::raft::value_of;
 use super::{evaluator, number, quorums};
 

@@ -11,11 +11,10 @@ use quorate_actors::shown;
 use quorate_checker::check::AnyModel;
 use quorate_proofs::{Element, PAXOS};
 
+use super::LEARNS;
 use super::check::{Variation, refining};
 use super::history::{AbstractState, Abstraction, Mapping};
 use super::{evaluator, number, quorums};
-
-pub const LEARNS: &str = "a value is learned";
 
 pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Box<dyn AnyModel> {
     let original = paxos::check(size, code);

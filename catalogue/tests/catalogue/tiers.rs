@@ -4,6 +4,7 @@ use quorate_models::catalogue::MODELS;
 
 const PARTS: &str = include_str!("../../../.ci/parts");
 const TESTED_SKETCHES: &str = include_str!("../models/sketches.rs");
+const TESTED_WALKS: &str = include_str!("../models/refinement.rs");
 const CONTRIBUTING: &str = include_str!("../../../CONTRIBUTING.md");
 
 #[test]
@@ -16,7 +17,8 @@ fn exactly_the_instances_outside_all_tiers_are_listed_as_not_run_regularly() {
         for listed in model.instances().iter().filter(|it| !it.by_default) {
             let name = listed.instance;
 
-            let is_tested = model.name() == "sketches" && TESTED_SKETCHES.contains(name);
+            let is_tested = model.name() == "sketches" && TESTED_SKETCHES.contains(name)
+                || name == "refinement-walks" && TESTED_WALKS.contains(name);
             // catalogue/tests/models/mutants.rs checks the instance of each mutant without the mutant.
             if !listed.is_deep && !is_tested && mutants.iter().all(|it| it.instance != name) {
                 outside.push(format!("{} --instance {name}", model.name()));

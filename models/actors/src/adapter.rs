@@ -39,15 +39,15 @@ pub use symmetry::renamed;
 pub enum Message<M, R, O> {
     /// A message from one process to another.
     Peer(M),
-    /// A report to the history, for example that a step has violated an [assertion](crate::assertions).
-    #[serde(skip)]
-    Observation(Observation),
     /// A request from the client.
     #[serde(untagged)]
     Request(R),
     /// An output for the client.
     #[serde(untagged)]
     Output(O),
+    /// A report to the history, for example that a step has violated an [assertion](crate::assertions).
+    #[serde(untagged, skip)]
+    Observation(Observation),
 }
 
 /// The [`Message`] of a protocol.
