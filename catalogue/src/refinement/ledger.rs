@@ -17,14 +17,13 @@ use quorate_checker::check::AnyModel;
 
 use super::check::{Variation, refining};
 use super::history::{AbstractState, Abstraction, Mapping};
-use super::two_phase_commit::{self, DROPS_WORK, decide, element, enlist, vote_yes};
+use super::two_phase_commit::{self, decide, element, enlist, vote_yes};
+use super::{DROPS_WORK, ON_A_SUBSET};
 use crate::ledger::parameters::SHARDS;
 use crate::ledger::shown;
 
 type Ledger = Mutated<ledger::Ledger<TwoPhaseCommit>>;
 type Disk = Durable<commitment::Durable>;
-
-const ON_A_SUBSET: &str = "a transfer commits on only some of the shards";
 
 /// With `subsets`, some transfer of `original` omits a shard.
 pub(crate) fn check<H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static>(

@@ -40,6 +40,11 @@ properties! {
     pub REFINES = "refinement", title "Refinement: every step follows the abstract protocol";
     /// The witness of Paxos and Multi-Paxos.
     LEARNS = "a value is learned";
+    /// The witnesses of two-phase commit and the ledger.
+    COMMITS = "a participant commits";
+    FOLLOWS_ABORT = "a participant aborts after its Yes vote";
+    DROPS_WORK = "a shard drops abandoned work";
+    ON_A_SUBSET = "a transfer commits on only some of the shards";
 }
 
 /// The line of the catalogue's summary.

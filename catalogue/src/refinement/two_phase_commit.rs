@@ -13,11 +13,8 @@ use quorate_proofs::{Element, TWO_PHASE_COMMIT};
 
 use super::check::{Variation, refining};
 use super::history::{AbstractState, Abstraction, Mapping};
+use super::{COMMITS, DROPS_WORK, FOLLOWS_ABORT};
 use super::{evaluator, number};
-
-const COMMITS: &str = "a participant commits";
-const FOLLOWS_ABORT: &str = "a participant aborts after its Yes vote";
-pub const DROPS_WORK: &str = "a shard drops abandoned work";
 
 pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Box<dyn AnyModel> {
     let participants = size.participants.into();

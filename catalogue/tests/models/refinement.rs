@@ -26,15 +26,8 @@ const PROVED: &[&str] = &[
 
 /// The mutants for which no size is known at which the refinement check is affordable.
 const UNCONTROLLED: &[(&str, &str)] = &[
-    ("paxos", "adopts-the-lowest-vote"),
-    ("paxos", "counts-old-promises"),
-    ("paxos", "adopts-first"),
-    ("raft", "heartbeat-commits-too-much"),
     ("raft", "length-before-term"),
-    ("raft", "checks-no-term"),
     ("raft", "marks-leaders-commit"),
-    ("multi-paxos", "drops-the-rest-of-a-batch"),
-    ("multi-paxos", "keeps-own-votes"),
 ];
 
 fn control(model: &str, mutant: &str) -> Option<Control> {

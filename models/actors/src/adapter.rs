@@ -294,6 +294,15 @@ impl<P: Protocol + Clone> Node<P> {
     }
 }
 
+impl<P: Protocol> Assertions<P> {
+    /// Makes each of `nodes` report the assertions that its steps violate.
+    pub fn attach(&self, nodes: &mut [Node<P>]) {
+        for node in nodes {
+            node.assertions = self.clone();
+        }
+    }
+}
+
 impl<P: Protocol + Clone> Actor for Node<P> {
     type Msg = MessageOf<P>;
     type State = P::State;

@@ -20,8 +20,6 @@ use quorate::protocol::{Effect, HoldBack, Input, ProcessId, Protocol};
 use quorate_checker::{CheckableActor, ModelCheck};
 use stateright::actor::ActorModel;
 
-use crate::adapter::Node;
-
 pub mod leaders;
 
 /// The reason that ends the run of a violated assertion.
@@ -182,13 +180,6 @@ impl<P: Protocol> Assertions<P> {
     pub(crate) fn only(mut self, wanted: &str) -> Self {
         self.all.retain(|(name, _)| *name == wanted);
         self
-    }
-
-    /// Makes each of `nodes` report the assertions that its steps violate.
-    pub fn attach(&self, nodes: &mut [Node<P>]) {
-        for node in nodes {
-            node.assertions = self.clone();
-        }
     }
 
     /// Adds one invariant for each assertion. The history must record every

@@ -27,7 +27,7 @@ mod disks;
 mod lines;
 mod own_rules;
 mod pace;
-pub(crate) mod pairs;
+mod pairs;
 mod rows;
 mod scenarios;
 pub mod summary;

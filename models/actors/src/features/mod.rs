@@ -11,6 +11,7 @@ use quorate_checker::entry::UsageError;
 use crate::assertions::{Occurrence, Step};
 
 pub(crate) mod logs;
+pub(crate) mod pairs;
 pub(crate) mod paxos;
 pub(crate) mod two_phase_commit;
 
@@ -57,32 +58,6 @@ impl<P: Protocol, N> Feature<P, N> {
         Self::new("lost-writes", needs)
             .shown_by_queue("a record is not synced yet", |queue| !queue.is_empty())
     }
-}
-
-/// The check of two features.
-#[derive(Clone, Debug)]
-pub(crate) struct Pair {
-    pub names: [&'static str; 2],
-    pub flags: String,
-    pub seconds: f32,
-}
-
-/// Every pair of `features` that one model can have.
-pub(crate) fn pairs<P: Protocol, N: Needs>(features: &[Feature<P, N>]) -> Vec<Pair> {
-    let mut all = Vec::new();
-    for [one, other] in features.iter().array_combinations() {
-        let mut needs = N::default();
-        (one.needs)(&mut needs);
-        (other.needs)(&mut needs);
-        if let Some(flags) = needs.flags() {
-            all.push(Pair {
-                names: [one.name, other.name],
-                flags,
-                seconds: needs.seconds(),
-            });
-        }
-    }
-    all
 }
 
 /// What a run must have to show the features with these `names`.

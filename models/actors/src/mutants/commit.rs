@@ -8,7 +8,7 @@ use quorate::two_phase_commit::{
 };
 
 use super::{Code, Mutant, with_constant, with_rule};
-use crate::selection::pairs;
+use crate::features::pairs;
 use crate::sizes;
 use crate::two_phase_commit::TwoPhaseCommit;
 

@@ -5,7 +5,7 @@ use quorate::raft::{Configuration, Index, Position, Purpose, Role, StateMachine,
 use quorate::{multi_paxos, paxos, raft};
 
 use super::{Code, MultiPaxos, Mutant, Raft, SETTLES, with_constant, with_rule};
-use crate::selection::pairs;
+use crate::features::pairs;
 use crate::sizes;
 
 pub fn paxos<V: quorate::protocol::Data>() -> Vec<Mutant<super::PaxosOn<V>, dyn paxos::Rules>> {

@@ -10,7 +10,7 @@ use quorate::raft::{
 
 use super::scenarios::{ADVANCES, AGREE, CATCHES_UP, LINEARIZABLE, QUORUM, RESPONDS};
 use super::{Code, Mutant, with_constant, with_rule};
-use crate::selection::pairs;
+use crate::features::pairs;
 use crate::service::membership::{self, memberships};
 use crate::sizes::scenarios as sizes;
 

@@ -8,7 +8,7 @@ use quorate::{multi_paxos, paxos, raft};
 
 pub use crate::adapter::Code;
 use crate::adapter::code::{Amend, Asserted, Checkpoint, Retime, Tamper};
-use crate::selection::pairs;
+use crate::features::pairs;
 
 use crate::paxos::Paxos;
 use crate::service::{Replicated, Tagged, Versioned};

@@ -14,8 +14,8 @@ use quorate::{multi_paxos, raft};
 use super::wrong_rules::{self as wrong, wrong_rule};
 use super::{Code, Mutant, with_constant};
 use crate::alarms::NO_ALARM;
+use crate::features::pairs;
 use crate::raft::assertions::names;
-use crate::selection::pairs;
 use crate::service::{self, Log, Replicated, Versioned};
 use crate::sizes::scenarios as sizes;
 

@@ -8,7 +8,7 @@ use quorate::paxos::{
 use quorate::protocol::{Data, Effect, Input, ProcessId, ProcessSet};
 
 use super::{Code, DECIDES, Mutant, PaxosOn, with_constant, with_rule};
-use crate::selection::pairs;
+use crate::features::pairs;
 use crate::sizes;
 
 type Bug<V> = Code<PaxosOn<V>, dyn Rules>;

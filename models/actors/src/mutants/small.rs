@@ -6,8 +6,8 @@ use quorate::replicated_log::{Request, StateMachine};
 use quorate::{multi_paxos, raft};
 
 use super::{Code, MultiPaxos, Mutant, Raft, with_rule};
+use crate::features::pairs;
 use crate::paxos::Paxos;
-use crate::selection::pairs;
 use crate::sizes;
 
 const SKIPS_SYNC: &str = "a sole voter commits its unsynced entries when the next command arrives";

@@ -6,53 +6,18 @@ use quorate::protocol::Protocol;
 use quorate_checker::entry::UsageError;
 
 use super::{Flags, Method, Model, Row};
-use crate::features::{self, Feature, Pair};
-use crate::mutants::Code;
-use crate::mutants::scenarios::{MultiPaxos, Raft};
+use crate::adapter::Code;
+use crate::features::{self, Feature};
 
 static ROWS: LazyLock<Vec<Row>> = LazyLock::new(|| {
     let mut rows = Vec::new();
-    for (model, pairs) in [
-        ("2pc", features::pairs(&features::two_phase_commit::all())),
-        ("paxos", features::pairs(&features::paxos::all())),
-        ("raft", features::pairs(&features::logs::all::<Raft>())),
-        (
-            "multi-paxos",
-            features::pairs(&features::logs::all::<MultiPaxos>()),
-        ),
-    ] {
-        rows.extend(pairs.into_iter().map(|pair| row(model, pair)));
+    for (model, pair) in features::pairs::all() {
+        let mut row = Row::new(model, &pair.flags, Method::Search, pair.seconds);
+        row.features = Some(pair.names);
+        rows.push(row);
     }
     rows
 });
-
-fn row(model: &'static str, pair: Pair) -> Row {
-    let mut row = Row::new(model, pair.flags.leak(), Method::Search, pair.seconds);
-    row.features = Some(pair.names);
-    row
-}
-
-/// The flags of the pair with these `names`, such as `"reads,snapshots"`.
-fn size(model: &str, names: &str) -> &'static str {
-    let wanted = names.split_once(',').map(<[&str; 2]>::from);
-    let mut rows = Row::pairs().iter();
-    let row = rows.find(|row| row.model == model && row.features == wanted);
-    row.unwrap_or_else(|| panic!("{model} has no pair {names}"))
-        .flags
-}
-
-pub(crate) fn of_commit(names: &str) -> &'static str {
-    size("2pc", names)
-}
-
-pub(crate) fn of_paxos(names: &str) -> &'static str {
-    size("paxos", names)
-}
-
-/// Multi-Paxos has the sizes of Raft, except for those that change members.
-pub(crate) fn of_logs(names: &str) -> &'static str {
-    size("raft", names)
-}
 
 impl Row {
     /// One check for each pair of a protocol's features.

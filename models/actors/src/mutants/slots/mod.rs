@@ -10,8 +10,8 @@ use super::timers::APPLIES;
 use super::{Code, MultiPaxos, Mutant, with_constant, with_rule};
 use crate::alarms::NO_ALARM;
 use crate::assertions::leaders::{KEEPS_LEADER, WITHIN_LIMITS};
+use crate::features::pairs;
 use crate::multi_paxos::assertions as asserted;
-use crate::selection::pairs;
 use crate::sizes::{self, scenarios};
 
 mod rewrites;
