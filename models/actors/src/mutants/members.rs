@@ -8,7 +8,7 @@ use quorate::raft::{
     Purpose, Request, Rules, Snapshot, Stage, State, StateMachine, Timer, WithMembers,
 };
 
-use super::scenarios::{ADVANCES, AGREE, CATCHES_UP, LINEARIZABLE, QUORUM, RESPONDS};
+use super::{ADVANCES, AGREE, CATCHES_UP, LINEARIZABLE, QUORUM, RESPONDS};
 use super::{Code, Mutant, with_constant, with_rule};
 use crate::features::pairs;
 use crate::service::membership::{self, memberships};

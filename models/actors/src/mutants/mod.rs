@@ -36,7 +36,14 @@ pub mod wrong_rules;
 const DECIDES: &str = "a proposed value leads to a decision";
 const SETTLES: &str = "all running servers commit one leader's log";
 
-type PaxosOn<V> = paxos::Paxos<V, &'static dyn paxos::Rules>;
+type PaxosOn<V> = paxos::Paxos<V, &'static dyn paxos::Rules>; // The properties of the service.
+const LINEARIZABLE: &str = "linearizable";
+const AGREE: &str = "replicas agree";
+const QUORUM: &str = "only quorums decide";
+const ADVANCES: &str = "terms and snapshots only advance";
+const RESPONDS: &str = "every operation gets its response";
+const CATCHES_UP: &str = "every running member catches up";
+
 type Raft<M> = raft::Raft<M, &'static dyn raft::Rules>;
 type MultiPaxos<M> = multi_paxos::MultiPaxos<M, &'static dyn multi_paxos::Rules>;
 

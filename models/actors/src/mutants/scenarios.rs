@@ -12,7 +12,9 @@ use quorate::replicated_log::{
 use quorate::{multi_paxos, raft};
 
 use super::wrong_rules::{self as wrong, wrong_rule};
-use super::{Code, Mutant, with_constant};
+use super::{
+    ADVANCES, AGREE, CATCHES_UP, Code, LINEARIZABLE, Mutant, QUORUM, RESPONDS, with_constant,
+};
 use crate::alarms::NO_ALARM;
 use crate::features::pairs;
 use crate::raft::assertions::names;
@@ -24,15 +26,9 @@ pub type MultiPaxos = service::MultiPaxos<Versioned>;
 type Machine = Replicated<Versioned>;
 type Saved = Option<Arc<Snapshot<Machine>>>;
 
-pub const LINEARIZABLE: &str = "linearizable";
 const ONCE: &str = "applied at most once";
-pub const AGREE: &str = "replicas agree";
 const SESSIONS: &str = "no session is lost";
-pub const QUORUM: &str = "only quorums decide";
-pub const ADVANCES: &str = "terms and snapshots only advance";
 const PANICS: &str = "no server panics";
-pub const RESPONDS: &str = "every operation gets its response";
-pub const CATCHES_UP: &str = "every running member catches up";
 const SUSPECTS: &str = "a follower raises an alarm at every reminder, without looking at its log";
 
 /// The parts of a server that the bugs of both logs change.

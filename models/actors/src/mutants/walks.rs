@@ -6,7 +6,8 @@ use quorate::raft::{Configuration, Purpose};
 use quorate::replicated_log::{Membership, Stage, Term};
 use quorate::{multi_paxos, raft};
 
-use super::scenarios::{self, MultiPaxos, RESPONDS, Raft};
+use super::RESPONDS;
+use super::scenarios::{self, MultiPaxos, Raft};
 use super::{Code, Mutant, timers, with_rule};
 
 const COUNTS_RESPONSES: &str = "CheckQuorum counts every response";

@@ -50,7 +50,8 @@ pub const ASSUMPTIONS: &str = "Each ✓ is an exhaustive search, by our own chec
     worst cases from then on.";
 
 /// What the checks of [`FURTHER`] cover.
-pub const TOPICS: &str = "They add reads, snapshots, disk faults, membership changes, Raft's extensions and all pairs of features.";
+pub const TOPICS: &str =
+    "They add reads, snapshots, membership changes, Raft's extensions and pairs of features.";
 
 const fn search(model: &'static str, flags: &'static str, seconds: f32) -> Row {
     Row::new(model, flags, Method::Search, seconds)

@@ -5,8 +5,8 @@ use quorate::mutant::unforced;
 use quorate::protocol::{Effect, ProcessId};
 use quorate::replicated_log::{ClientId, StateMachine};
 
-use super::scenarios::{ADVANCES, CATCHES_UP, QUORUM};
 use super::timers::APPLIES;
+use super::{ADVANCES, CATCHES_UP, QUORUM};
 use super::{Code, MultiPaxos, Mutant, with_constant, with_rule};
 use crate::alarms::NO_ALARM;
 use crate::assertions::leaders::{KEEPS_LEADER, WITHIN_LIMITS};
