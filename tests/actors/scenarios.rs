@@ -7,7 +7,7 @@ use quorate_actors::raft::log_matching;
 use quorate_actors::selection::Model;
 use quorate_test_support::{Text, http};
 
-use crate::summary::detects;
+use crate::summary::{detects, violates};
 use crate::{exits_with, report, start};
 
 fn claims(model: &Model, is_witness: bool) -> Vec<&'static str> {
@@ -15,6 +15,22 @@ fn claims(model: &Model, is_witness: bool) -> Vec<&'static str> {
     let wanted = all.filter(|it| (it.kind == "sometimes") == is_witness);
     wanted.map(|it| it.name).collect()
 }
+
+/// Properties that no mutant names, each with a line and a mutant that violates it there.
+const ALSO_VIOLATED: [(&str, &str, &str, &str); 2] = [
+    (
+        "raft",
+        "--scenario=retries",
+        "any-log-will-do",
+        "Leader Completeness",
+    ),
+    (
+        "multi-paxos",
+        "--scenario=retries --servers=2 --owners=1 --copies=1 --stranger",
+        "lets-strangers-in",
+        "a stranger's command is not applied",
+    ),
+];
 
 /// The mutants that a line detects although they have another size as their default.
 fn also_detected(flags: &str) -> &'static [&'static str] {
@@ -52,6 +68,13 @@ fn the_default_scenarios_detect_their_mutants_and_each_line_and_property_can_fai
                 broken.insert((log, planted.mutant().unwrap().unwrap().breaks));
             }
         }
+    }
+    for (log, flags, mutant, property) in ALSO_VIOLATED {
+        let (_, logs) = usual.iter().find(|it| it.0 == flags).unwrap();
+        let model = logs.iter().find(|it| it.names().command == log).unwrap();
+        let planted = model.at(&format!("{flags} --mutant={mutant}"));
+        assert!(violates(&planted, property), "{log} {mutant}");
+        broken.insert((log, property));
     }
     // A log shares its assertions with its scenarios. `mutants.rs` shows that each has a mutant.
     let shared = Vec::from_iter(Model::all().iter().flat_map(Model::assertions));

@@ -25,10 +25,12 @@ multi-paxos --rounds --deployed --commands=3 --slots=1 --lost-writes=lazy: skips
 
 /// Whether a check finds a run in which the model's mutant violates the property that it should.
 pub fn detects(model: &Model) -> bool {
-    let (mut settings, name) = (
-        Settings::default(),
-        [model.mutant().unwrap().unwrap().breaks],
-    );
+    violates(model, model.mutant().unwrap().unwrap().breaks)
+}
+
+/// Whether a check finds a run that violates this property.
+pub fn violates(model: &Model, property: &'static str) -> bool {
+    let (mut settings, name) = (Settings::default(), [property]);
     (settings.properties, settings.fails_fast) = (Some(&name[..]), true);
     let named = (
         model.names().report,

@@ -42,7 +42,7 @@ pub fn replication<M: StateMachine>() -> Vec<Mutant<M>> {
                 STATE_MACHINE_SAFETY,
                 "a follower never replaces conflicting entries",
             )
-            .at(sizes::ONE_COMMAND),
+            .at(sizes::FOUR_TERMS),
         Code::<M>::tampering(|server, input| {
             if let Input::Receive { message, .. } = input
                 && let Message::AppendEntries { term, .. } = message
