@@ -166,7 +166,9 @@ fn instance_trials<S: Spec>(tlc: &Availability, instance: &Instance) -> Vec<Tria
     let own = instance.clone();
     let name = format!("{spec}: {on} lists the safety properties that hold in the model");
     let lists = Trial::test(name, move || verdicts::what_holds_is_listed::<S>(&own));
-    trials.push(lists.with_ignored_flag(is_large));
+    if !S::PARTS_OF_LARGE_MODELS.contains(&on.as_str()) {
+        trials.push(lists.with_ignored_flag(is_large));
+    }
     for property in S::safety(instance).into_iter().map(|it| it.in_spec) {
         if instance.lists(property) {
             continue;

@@ -83,6 +83,9 @@ pub trait Spec: 'static {
 
     /// The `PROPERTIES` that speak of steps. All others speak of fair runs.
     const STEPS: &'static [&'static str] = &[];
+    /// The instances that restrict a model which is too large to exhaust as a whole. Only TLC checks
+    /// their safety, on the part that both have in common.
+    const PARTS_OF_LARGE_MODELS: &[&str] = &[];
 
     /// The shipped check of an instance: its model, disks, bounds and properties.
     fn check(instance: &Instance) -> Box<dyn AnyModel>;

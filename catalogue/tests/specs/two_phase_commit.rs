@@ -29,6 +29,7 @@ pub struct TwoPhaseCommitSpec;
 
 impl Spec for TwoPhaseCommitSpec {
     const NAME: &'static str = "TwoPhaseCommit";
+    const PARTS_OF_LARGE_MODELS: &[&str] = &["overlapping"];
 
     const MATTERS_IN: &'static [(&'static str, &'static str)] = &[
         ("Begin", "one"),
