@@ -24,12 +24,6 @@ const PROVED: &[&str] = &[
     "only proposed values",
 ];
 
-/// The mutants for which no size is known at which the refinement check is affordable.
-const UNCONTROLLED: &[(&str, &str)] = &[
-    ("raft", "length-before-term"),
-    ("raft", "marks-leaders-commit"),
-];
-
 fn control(model: &str, mutant: &str) -> Option<Control> {
     let mut all = controls().into_iter();
     all.find(|it| (it.model, it.mutant) == (model, mutant))
@@ -63,7 +57,7 @@ fn a_control_that_fails_in_another_way_counts_as_missed() {
 }
 
 #[test]
-fn every_mutant_that_violates_a_proved_property_is_a_negative_control_or_a_listed_exception() {
+fn every_mutant_that_violates_a_proved_property_is_a_negative_control() {
     use quorate_actors::mutants::{multi_paxos, paxos, raft, two_phase_commit};
     let all = [
         Vec::from_iter(two_phase_commit().iter().map(|it| (it.name, it.breaks))),
@@ -75,10 +69,7 @@ fn every_mutant_that_violates_a_proved_property_is_a_negative_control_or_a_liste
     for (model, mutants) in Model::all().iter().zip(all) {
         let model = model.names().report;
         for (name, breaks) in mutants {
-            if PROVED.contains(&breaks)
-                && control(model, name).is_none()
-                && !UNCONTROLLED.contains(&(model, name))
-            {
+            if PROVED.contains(&breaks) && control(model, name).is_none() {
                 missing.push((model, name));
             }
         }
