@@ -330,7 +330,7 @@ Lowest(told) ==
 (* What server i says is heard: sent, or told.  A message that it has      *)
 (* received stays in flight until the system is stable.  The quantifier    *)
 (* makes TLC evaluate `said` once: under ENABLED it evaluates each use of  *)
-(* an argument anew.                                                       *)
+(* an argument again.                                                      *)
 (***************************************************************************)
 Hear(i, received, said) ==
   \E heard \in {Range(said)} :
@@ -1178,7 +1178,7 @@ CommitsGrow ==
 (***************************************************************************)
 (*                                 Liveness                                *)
 (*                                                                         *)
-(* If a quorum is up, all running servers come to have the term and the    *)
+(* If a quorum is up, all running servers eventually have the term and the *)
 (* log of one leader, and commit that whole log.                           *)
 (***************************************************************************)
 IsSettled ==

@@ -865,7 +865,7 @@ Drop(m) ==
   /\ UNCHANGED <<processVariables, diskVariables, cut, told, crashes>>
 
 (***************************************************************************)
-(* The network parts, forever.  The client reaches both sides.             *)
+(* A permanent partition begins.  The client reaches both sides.           *)
 (***************************************************************************)
 Partition(side) ==
   /\ Partitions /\ cut = {} /\ side # {}
