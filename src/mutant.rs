@@ -1,8 +1,7 @@
 //! Injects bugs into a protocol without changing its code. The negative controls of models and of
 //! real clusters share this wrapper.
 //!
-//! Users import these items from `quorate_system::mutant`. Their path in this crate may change in
-//! any release.
+//! This module is public for Quorate's other packages, and may change in any release.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -180,7 +179,7 @@ pub fn unforced<P: Protocol>(
 }
 
 /// The input as the wrapped protocol gets it.
-pub fn inner_input<P: Protocol>(input: Input<Mutated<P>>) -> Input<P> {
+fn inner_input<P: Protocol>(input: Input<Mutated<P>>) -> Input<P> {
     match input {
         Input::Start(durable) => Input::Start(durable),
         Input::Receive { from, message } => Input::Receive { from, message },
@@ -191,19 +190,6 @@ pub fn inner_input<P: Protocol>(input: Input<Mutated<P>>) -> Input<P> {
 }
 
 fn outer_effect<P: Protocol>(effect: Effect<P>) -> Effect<Mutated<P>> {
-    match effect {
-        Effect::Persist(record) => Effect::Persist(record),
-        Effect::Append(record) => Effect::Append(record),
-        Effect::ReportDurable(position) => Effect::ReportDurable(position),
-        Effect::Send { to, message } => Effect::Send { to, message },
-        Effect::Emit(output) => Effect::Emit(output),
-        Effect::SetTimer(timer) => Effect::SetTimer(timer),
-        Effect::CancelTimer(timer) => Effect::CancelTimer(timer),
-    }
-}
-
-/// The effect as the wrapped protocol would have requested it.
-pub fn inner_effect<P: Protocol>(effect: Effect<Mutated<P>>) -> Effect<P> {
     match effect {
         Effect::Persist(record) => Effect::Persist(record),
         Effect::Append(record) => Effect::Append(record),

@@ -125,9 +125,6 @@ impl<T> Data for T where
 ///     fn timers(&self, _: &()) -> Vec<()> {
 ///         Vec::new()
 ///     }
-///     fn timer_kind(&self, _: &(), _: &()) -> TimerKind {
-///         TimerKind::Plain
-///     }
 ///     fn durable(&self, _: &()) {}
 /// }
 ///
@@ -180,8 +177,11 @@ pub trait Protocol {
     fn timers(&self, state: &Self::State) -> Vec<Self::Timer>;
 
     /// Classifies a timer that is set in `state`, so that a model with accurate timeouts knows when
-    /// the timer may fire. A driver with a real clock does not need this method.
-    fn timer_kind(&self, state: &Self::State, timer: &Self::Timer) -> TimerKind;
+    /// the timer may fire. By default, every timer is [`TimerKind::Plain`].
+    fn timer_kind(&self, state: &Self::State, timer: &Self::Timer) -> TimerKind {
+        let _ = (state, timer);
+        TimerKind::Plain
+    }
 
     /// The durable part of `state`. The disk has these contents once all pending records are
     /// durable. The model checker verifies this by applying the pending records to the disk.
@@ -367,13 +367,6 @@ impl TimerKind {
         matches!(self, Self::Campaigns { .. })
     }
 
-    /// Whether `self` is a heartbeat timer whose heartbeats restart the election timer `other`.
-    pub fn restarts(self, other: Self) -> bool {
-        match (self, other) {
-            (Self::Heartbeat { epoch }, Self::Campaigns { epoch: of }) => epoch >= of,
-            _ => false,
-        }
-    }
 }
 
 /// An input to a process. Each input causes one step.

@@ -9,7 +9,7 @@ use std::process::Command;
 use quorate::mutant::{Mutated, unforced};
 use quorate::protocol::ProcessId;
 use quorate_actors::ProtocolModel;
-use quorate_checker::report::{CheckReport, PropertyReport};
+use quorate_checker::report::{Report, PropertyReport};
 use quorate_test_support::{Text, status_and_text};
 
 #[path = "../tutorial/bin/model.rs"]
@@ -31,7 +31,7 @@ const HighWater: HighWater = Mutated {
 };
 
 /// The only property that does not hold.
-fn violated(report: &CheckReport) -> &PropertyReport {
+fn violated(report: &Report) -> &PropertyReport {
     let failed = Vec::from_iter(report.properties.iter().filter(|it| it.holds != Some(true)));
     assert_eq!(failed.len(), 1, "{report:?}");
     assert_eq!(failed[0].holds, Some(false), "{report:?}");
@@ -93,7 +93,7 @@ fn without_retransmissions_the_nodes_never_agree() {
 }
 
 /// Checks the assertion that the page shows.
-fn with_assertion(protocol: HighWater) -> CheckReport {
+fn with_assertion(protocol: HighWater) -> Report {
     use quorate::protocol::Effect;
     ProtocolModel::new(protocol)
         .request(ProcessId(0), 7)

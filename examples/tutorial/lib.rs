@@ -1,6 +1,6 @@
 //! A replicated high-water mark: three nodes keep the highest number that any of them was given.
 
-use quorate::protocol::{Effects, Input, ProcessId, ProcessSet, Protocol, TimerKind};
+use quorate::protocol::{Effects, Input, ProcessId, ProcessSet, Protocol};
 use serde::{Deserialize, Serialize};
 
 /// The protocol.
@@ -95,10 +95,6 @@ impl Protocol for HighWater {
 
     fn timers(&self, node: &Node) -> Vec<()> {
         Vec::from_iter((!node.waiting.is_empty()).then_some(()))
-    }
-
-    fn timer_kind(&self, _: &Node, _: &()) -> TimerKind {
-        TimerKind::Plain
     }
 
     fn durable(&self, node: &Node) -> Option<u64> {

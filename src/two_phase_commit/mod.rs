@@ -52,7 +52,7 @@ use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
 use crate::atomic_commit;
-use crate::protocol::{Effects, Input, Permute, ProcessId, Protocol, Step, TimerKind, with_timers};
+use crate::protocol::{Effects, Input, Permute, ProcessId, Protocol, Step, with_timers};
 use crate::timing::{CommitTimeouts, Durations, Timeouts};
 
 pub mod coordinator;
@@ -321,10 +321,6 @@ impl<R: Rules> Protocol for TwoPhaseCommit<R> {
 
     fn default_timeout(&self, state: &State, timer: &Timer) -> Option<Durations> {
         Some(CommitTimeouts::default().range(state, timer))
-    }
-
-    fn timer_kind(&self, _: &State, _: &Timer) -> TimerKind {
-        TimerKind::Plain
     }
 
     fn durable(&self, state: &State) -> Durable {

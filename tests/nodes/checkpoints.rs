@@ -3,7 +3,7 @@
 use std::sync::{Arc, Condvar, Mutex};
 use std::time::Duration;
 
-use quorate::protocol::{DiskState, Effects, Input, ProcessId, Protocol, TimerKind};
+use quorate::protocol::{DiskState, Effects, Input, ProcessId, Protocol};
 use quorate_node::runtime::{NodeSettings, Service};
 use quorate_node::transport::Outbox;
 use tokio_util::sync::CancellationToken;
@@ -95,10 +95,6 @@ impl Protocol for Counter {
 
     fn timers(&self, _: &u64) -> Vec<()> {
         Vec::new()
-    }
-
-    fn timer_kind(&self, _: &u64, (): &()) -> TimerKind {
-        TimerKind::Plain
     }
 
     fn durable(&self, _: &u64) -> Sum {

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use fastrand::Rng;
 use quorate::cluster::{Cluster, Envelope};
-use quorate::protocol::{Effects, Input, ProcessId, Protocol, TimerKind};
+use quorate::protocol::{Effects, Input, ProcessId, Protocol};
 use quorate::timing::{Durations, Timeouts};
 use quorate_actors::adapter::{Message, Node, envelopes};
 use quorate_node::runtime::{NodeSettings, Service};
@@ -154,10 +154,6 @@ impl Protocol for Random {
 
     fn timers(&self, state: &State) -> Vec<u8> {
         state.timers.iter().copied().collect()
-    }
-
-    fn timer_kind(&self, _: &State, _: &u8) -> TimerKind {
-        TimerKind::Plain
     }
 
     fn durable(&self, state: &State) -> Vec<u8> {

@@ -4,7 +4,7 @@ use std::io::{self, LineWriter, Write};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use quorate::protocol::{Effect, Effects, Input, ProcessId, Protocol, TimerKind};
+use quorate::protocol::{Effect, Effects, Input, ProcessId, Protocol};
 use quorate_node::runtime::{Host, NodeSettings, Process, Service, Trace};
 use quorate_node::storage::Batch;
 use quorate_node::transport::Outbox;
@@ -64,10 +64,6 @@ impl Protocol for Diary {
 
     fn timers(&self, written: &Vec<u8>) -> Vec<()> {
         written.is_empty().then_some(()).into_iter().collect()
-    }
-
-    fn timer_kind(&self, _: &Vec<u8>, (): &()) -> TimerKind {
-        TimerKind::Plain
     }
 
     fn durable(&self, written: &Vec<u8>) -> Vec<u8> {

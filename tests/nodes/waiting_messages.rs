@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use quorate::protocol::{Effects, Input, ProcessId, Protocol, TimerKind};
+use quorate::protocol::{Effects, Input, ProcessId, Protocol};
 use quorate_node::runtime::{Readiness, Service, Site};
 use quorate_node::storage::Store;
 use quorate_node::transport::{Address, Outbox};
@@ -46,10 +46,6 @@ impl Protocol for Greetings {
 
     fn timers(&self, (): &()) -> Vec<()> {
         vec![()]
-    }
-
-    fn timer_kind(&self, (): &(), (): &()) -> TimerKind {
-        TimerKind::Plain
     }
 
     fn durable(&self, (): &()) {}

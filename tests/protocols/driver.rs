@@ -6,7 +6,7 @@ use proptest::prelude::*;
 use quorate::cluster::{Cluster, Event, Weights};
 use quorate::paxos::{self, Paxos, Quorums};
 use quorate::protocol::{
-    Driver, Effect, Effects, HoldBack, Input, Outside, ProcessId, Protocol, TimerKind,
+    Driver, Effect, Effects, HoldBack, Input, Outside, ProcessId, Protocol,
 };
 use serde::{Deserialize, Serialize};
 
@@ -89,10 +89,6 @@ impl Protocol for Script {
 
     fn timers(&self, _: &u64) -> Vec<()> {
         Vec::new()
-    }
-
-    fn timer_kind(&self, _: &u64, (): &()) -> TimerKind {
-        TimerKind::Plain
     }
 
     fn durable(&self, _: &u64) -> Vec<u64> {

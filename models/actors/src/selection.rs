@@ -42,7 +42,7 @@ use scenarios::{NoScenarios, ScenarioFlags};
 pub use tally::{Goal, Tally};
 pub use walks::{Instance, Simulation};
 
-/// `cargo catalogue` lists each actor model as an instance of its protocol, under this name.
+/// The name of the instance in a report.
 pub const INSTANCE: &str = "actors";
 
 /// A model with its size.
@@ -205,20 +205,6 @@ impl Model {
         let mut all = Self::all().into_iter();
         let model = all.find(|it| it.names().command == command);
         model.expect("there is such a model")
-    }
-
-    /// The actor models that `cargo catalogue` checks, each with its command-line flags. The flags for
-    /// Multi-Paxos and Raft select cheaper checks than the default, because `cargo catalogue` also
-    /// checks both protocols with the models in `catalogue/src`.
-    pub fn instances() -> [(Self, &'static str); 4] {
-        Self::all().map(|mut model| match &mut model {
-            Self::MultiPaxos(flags) => {
-                flags.size.ballots = 2;
-                (model, " --ballots 2")
-            }
-            Self::Raft(_) => (model.with_early_safety(true), " --early-safety"),
-            _ => (model, ""),
-        })
     }
 
     /// Returns the same model with the bounds in `flags`, such as `--ballots 2`.

@@ -141,15 +141,14 @@ pub use search::as_stateright::AsStateright;
 #[doc(inline)]
 pub use search::model_stepper::explore;
 #[doc(inline)]
-pub use search::{Engine, FingerprintBits, Options, Search, Settings, Walks};
+pub use search::{Engine, FingerprintBits, Search, Settings, Walks};
 
 // Only Quorate's other packages and its tests use the hidden items, so any release may change them.
 #[doc(hidden)]
 pub use {
-    cli::program,
-    families::{features, request, selection},
+    families::selection,
     quorate_engine::tell,
-    reports::{facts, sequence, settled, svg},
+    reports::{facts, sequence, svg},
     search::actors::{Disks, Host},
     search::explore::explore_with,
     search::growth::Growth,
@@ -157,17 +156,15 @@ pub use {
     search::panics::{self, panic_message},
     search::simulate::simulate,
     search::stateright_engine::check_with_stateright,
-    search::{quotient, short, stepper, subsumption, synchronous},
+    search::{quotient, short},
 };
 
 /// Models as the command line sees them: named instances and mutants.
 pub mod entry {
     #[doc(hidden)]
-    pub use crate::families::entry::{ActorMutant, Subject, find};
+    pub use crate::families::entry::{Subject, find};
     pub use crate::families::entry::{Entry, no_flags, parsed_flags};
     pub use crate::families::family::Family;
-    #[doc(hidden)]
-    pub use crate::families::fixed::FixedInstance;
     pub use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
 }
 

@@ -65,5 +65,5 @@ pub use {
         OnState, OnStep, Panic, Predicate, Progress, Property, Run, Strength, Verdict,
     },
     search::model_stepper::explore,
-    search::{Engine, FingerprintBits, Options, Search, Settings, Walks},
+    search::{Engine, FingerprintBits, Search, Settings, Walks},
 };

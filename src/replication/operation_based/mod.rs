@@ -41,7 +41,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Operation, Output, Request, Response, Tag, VectorClock, others};
 use crate::protocol::{
-    Data, Effects, Input, NUMBER_MAX, ProcessId, Protocol, Step, TimerKind, with_timers,
+    Data, Effects, Input, NUMBER_MAX, ProcessId, Protocol, Step, with_timers,
 };
 
 mod data_type;
@@ -199,10 +199,6 @@ impl<K: Data, T: DataType, R: Rules> Protocol for OperationBased<K, T, R> {
         let last = state.stored.unconfirmed.last_key_value();
         let is_behind = last.is_some_and(|(last, _)| *last > self.everywhere(state));
         is_behind.then_some(Timer::Resend).into_iter().collect()
-    }
-
-    fn timer_kind(&self, _: &State<K, T>, _: &Timer) -> TimerKind {
-        TimerKind::Plain
     }
 
     fn durable(&self, state: &State<K, T>) -> Durable<K, T> {

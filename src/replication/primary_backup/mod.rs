@@ -39,7 +39,7 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use super::{Output, Request, Ticket};
-use crate::protocol::{Data, Effects, Input, ProcessId, Protocol, Step, TimerKind, with_timers};
+use crate::protocol::{Data, Effects, Input, ProcessId, Protocol, Step, with_timers};
 
 mod display;
 mod member;
@@ -291,10 +291,6 @@ impl<K: Data, V: Data, R: Rules> Protocol for PrimaryBackup<K, V, R> {
             State::Primary(primary) => self.primary_timers(primary).to_vec(),
             State::Member(member) => member.pending.keys().copied().map(Timer::Forward).collect(),
         }
-    }
-
-    fn timer_kind(&self, _: &State<K, V>, _: &Timer) -> TimerKind {
-        TimerKind::Plain
     }
 
     fn durable(&self, state: &State<K, V>) -> Durable<K, V> {

@@ -52,7 +52,7 @@ use thiserror::Error;
 
 use super::{NumberLimit, Output, Request, Ticket};
 use crate::protocol::{
-    Data, DiskState, Effects, Input, ProcessId, ProcessSet, Protocol, Step, TimerKind,
+    Data, DiskState, Effects, Input, ProcessId, ProcessSet, Protocol, Step,
 };
 
 mod coordinator;
@@ -391,10 +391,6 @@ impl<K: Data, V: Data, R: Rules> Protocol for QuorumRegisters<K, V, R> {
         let resends = state.pending.keys().copied().map(Timer::Resend);
         let hand_off = (!state.hints.is_empty()).then_some(Timer::HandOff);
         resends.chain(hand_off).collect()
-    }
-
-    fn timer_kind(&self, _: &State<K, V>, _: &Timer) -> TimerKind {
-        TimerKind::Plain
     }
 
     fn durable(&self, state: &State<K, V>) -> Durable<K, V> {

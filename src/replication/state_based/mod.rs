@@ -33,7 +33,7 @@ use derive_where::derive_where;
 use serde::{Deserialize, Serialize};
 
 use super::{Behind, Durable, NumberLimit, Operation, Output, Record, Request, Response, others};
-use crate::protocol::{Data, Effects, Input, ProcessId, Protocol, Step, TimerKind, with_timers};
+use crate::protocol::{Data, Effects, Input, ProcessId, Protocol, Step, with_timers};
 
 mod data_type;
 mod display;
@@ -178,10 +178,6 @@ impl<K: Data, T: DataType, R: Rules> Protocol for StateBased<K, T, R> {
             .then_some(Timer::Resend)
             .into_iter()
             .collect()
-    }
-
-    fn timer_kind(&self, _: &State<K, T>, _: &Timer) -> TimerKind {
-        TimerKind::Plain
     }
 
     fn durable(&self, state: &State<K, T>) -> Durable<K, Copy<T::State>> {

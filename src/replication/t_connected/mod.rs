@@ -44,7 +44,7 @@ use super::{
     Behind, Durable, NumberLimit, Operation, Output, Record, Request, Response, Ticket,
     VectorClock, others,
 };
-use crate::protocol::{Data, Effects, Input, ProcessId, Protocol, Step, TimerKind, with_timers};
+use crate::protocol::{Data, Effects, Input, ProcessId, Protocol, Step, with_timers};
 
 mod display;
 mod rules;
@@ -253,10 +253,6 @@ impl<K: Data, V: Data, R: Rules> Protocol for TConnected<K, V, R> {
         requests
             .chain(state.resend_timer().iter().copied())
             .collect()
-    }
-
-    fn timer_kind(&self, _: &State<K, V>, _: &Timer) -> TimerKind {
-        TimerKind::Plain
     }
 
     fn durable(&self, state: &State<K, V>) -> Durable<K, Copy<V>> {

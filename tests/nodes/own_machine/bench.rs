@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use quorate::protocol::{Effects, Input, ProcessId, Protocol, TimerKind};
+use quorate::protocol::{Effects, Input, ProcessId, Protocol};
 use quorate::replicated_log::{ClientId, Output, Proposal, Request};
 use quorate_node::deployment::{Bench, Deployment, Error, Measurement};
 use quorate_test_support::Text;
@@ -100,10 +100,6 @@ impl Protocol for Echo {
 
     fn timers(&self, (): &()) -> Vec<()> {
         Vec::new()
-    }
-
-    fn timer_kind(&self, (): &(), (): &()) -> TimerKind {
-        TimerKind::Plain
     }
 
     fn durable(&self, (): &()) {}

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use quorate::protocol::{DiskState, Effects, Input, ProcessId, Protocol, TimerKind};
+use quorate::protocol::{DiskState, Effects, Input, ProcessId, Protocol};
 use quorate_node::deployment::{Deployment, Error, Server};
 use quorate_node::storage::{Identity, Store};
 use quorate_test_support::{PATIENCE, free_addresses};
@@ -157,10 +157,6 @@ impl Protocol for Relay {
 
     fn timers(&self, _: &Disk) -> Vec<()> {
         Vec::new()
-    }
-
-    fn timer_kind(&self, _: &Disk, (): &()) -> TimerKind {
-        TimerKind::Plain
     }
 
     fn durable(&self, disk: &Disk) -> Disk {

@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Debug};
 
-use quorate::mutant::{ForgottenTimer, RewriteEffects, RewriteRecovered};
+use quorate::mutant::{ForgottenTimer, Mutated, RewriteEffects, RewriteRecovered};
 use quorate::protocol::{Input, Protocol, RecordOf};
 use quorate::timing::{Durations, Timeouts};
 
@@ -29,12 +29,6 @@ pub type Retime<P> = fn(&<P as Protocol>::State, &Input<P>, &mut Timers<P>, &Ran
 pub type Ranges<'a, P> = dyn Fn(&<P as Protocol>::Timer) -> Durations + 'a;
 /// A hook that lets a mutant change the records of a checkpoint.
 pub type Checkpoint<P> = fn(&mut Vec<RecordOf<P>>);
-
-pub type Hooks<P> = (
-    Option<RewriteEffects<P>>,
-    Option<RewriteRecovered<P>>,
-    Option<ForgottenTimer<P>>,
-);
 
 #[derive(Clone, Debug)]
 pub struct Bug<P: Protocol> {
@@ -137,10 +131,26 @@ impl<P: Protocol, R: ?Sized> Code<P, R> {
         self.overridden
     }
 
-    /// The parts of a bug that `quorate::mutant::Mutated` can inject too.
+    /// Whether the bug is in the rules, the effects, the recovery or the choice of timers. Only
+    /// those parts of a bug are [`injected`](Self::injected).
     #[doc(hidden)]
-    pub fn hooks(&self) -> Hooks<P> {
-        (self.bug.effects, self.bug.recovered, self.bug.forgotten)
+    pub fn can_be_injected(&self) -> bool {
+        let bug = &self.bug;
+        !self.overridden.is_empty()
+            || bug.effects.is_some()
+            || bug.recovered.is_some()
+            || bug.forgotten.is_some()
+    }
+
+    /// Wraps `protocol` with the bug, for a model that also steps it outside a `Node`. The caller
+    /// must build the protocol with [`Self::rules`].
+    #[doc(hidden)]
+    pub fn injected(&self, protocol: P) -> Mutated<P> {
+        let mut mutated = Mutated::of(protocol);
+        mutated.effects = self.bug.effects;
+        mutated.recovered = self.bug.recovered;
+        mutated.forgotten = self.bug.forgotten;
+        mutated
     }
 }
 

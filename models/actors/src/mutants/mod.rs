@@ -1,20 +1,20 @@
 //! Planted bugs, which show that each property can fail.
 
-use quorate::mutant::{ForgottenTimer, RewriteEffects, RewriteRecovered};
 use quorate::protocol::{Data, Input, ProcessSet, Protocol};
 use quorate::raft::{Batch, Configuration, Entry, Index, Purpose, Role, StateMachine, Term};
 use quorate::two_phase_commit::{self as tpc, Decision, Phase};
 use quorate::{multi_paxos, paxos, raft};
 
 pub use crate::adapter::Code;
-use crate::adapter::code::{Amend, Asserted, Checkpoint, Retime, Tamper};
 use crate::features::pairs;
 
 use crate::paxos::Paxos;
 use crate::service::{Replicated, Tagged, Versioned};
 use crate::two_phase_commit::TwoPhaseCommit;
+use crate::{with_constant, with_rule};
 
 mod commit;
+mod declaration;
 pub(crate) mod delays;
 mod deployed;
 mod larger;
@@ -30,8 +30,9 @@ mod slots;
 mod small;
 mod timers;
 pub(crate) mod walks;
-#[doc(hidden)]
-pub mod wrong_rules;
+mod wrong_rules;
+
+pub use declaration::Mutant;
 
 const DECIDES: &str = "a proposed value leads to a decision";
 const SETTLES: &str = "all running servers commit one leader's log";
@@ -63,191 +64,6 @@ impl Forged for Replicated<Versioned> {
         raft::OrMembership::Machine(Tagged { ticket: 0, command })
     }
 }
-
-/// A planted bug.
-#[derive(Debug)]
-#[non_exhaustive]
-pub struct Mutant<P: Protocol, R: ?Sized + 'static> {
-    /// The name that `--mutant` accepts.
-    pub name: &'static str,
-    /// A one-line description of the bug.
-    pub summary: &'static str,
-    /// The property that the bug violates.
-    pub breaks: &'static str,
-    /// Whether the bug shows only with production options such as Pre-Vote. If so, selecting this
-    /// mutant also turns on `--deployed`.
-    pub is_deployed: bool,
-    /// The flags that make the model large enough to show the bug, such as `--servers=5`. They
-    /// become the defaults when the user selects this mutant.
-    pub size: &'static str,
-    /// The code with the bug.
-    pub code: Code<P, R>,
-}
-
-impl<P: Protocol, R: ?Sized> Code<P, R> {
-    fn published(rules: &'static R) -> Self {
-        let mut code = Self::with_rules(rules);
-        code.asserted = Asserted::All;
-        code
-    }
-
-    /// `rules` overrides the methods with the names in `overridden`.
-    fn overriding(overridden: &'static [&'static str], rules: &'static R) -> Self {
-        let mut code = Self::with_rules(rules);
-        code.overridden = overridden;
-        code
-    }
-
-    fn rewriting(effects: RewriteEffects<P>) -> Self
-    where
-        Self: Default,
-    {
-        let mut code = Self::default();
-        code.bug.effects = Some(effects);
-        code
-    }
-
-    fn recovering(recovered: RewriteRecovered<P>) -> Self
-    where
-        Self: Default,
-    {
-        let mut code = Self::default();
-        code.bug.recovered = Some(recovered);
-        code
-    }
-
-    fn forgetting(forgotten: ForgottenTimer<P>) -> Self
-    where
-        Self: Default,
-    {
-        let mut code = Self::default();
-        code.bug.forgotten = Some(forgotten);
-        code
-    }
-
-    fn retiming(retime: Retime<P>) -> Self
-    where
-        Self: Default,
-    {
-        Self::default().with_retime(retime)
-    }
-
-    fn with_retime(mut self, retime: Retime<P>) -> Self {
-        self.bug.retime = retime;
-        self
-    }
-
-    fn tampering(tamper: Tamper<P>) -> Self
-    where
-        Self: Default,
-    {
-        let mut code = Self::default();
-        code.bug.tamper = tamper;
-        code
-    }
-
-    fn amending(amend: Amend<P>) -> Self
-    where
-        Self: Default,
-    {
-        Self::default().with_amend(amend)
-    }
-
-    fn with_amend(mut self, amend: Amend<P>) -> Self {
-        self.bug.amend = amend;
-        self
-    }
-
-    fn with_diverging_disk(mut self) -> Self {
-        self.bug.disk_may_diverge = true;
-        self
-    }
-
-    fn checkpointing(checkpoint: Checkpoint<P>) -> Self
-    where
-        Self: Default,
-    {
-        let mut code = Self::default();
-        code.bug.checkpoint = checkpoint;
-        code
-    }
-
-    fn named(
-        mut self,
-        name: &'static str,
-        breaks: &'static str,
-        summary: &'static str,
-    ) -> Mutant<P, R> {
-        self.asserted = Asserted::Only(breaks);
-        Mutant {
-            name,
-            summary,
-            breaks,
-            is_deployed: false,
-            size: "",
-            code: self,
-        }
-    }
-}
-
-impl<P: Protocol, R: ?Sized> Mutant<P, R> {
-    fn at(self, size: &'static str) -> Self {
-        Self { size, ..self }
-    }
-
-    fn deployed(mut self) -> Self {
-        self.is_deployed = true;
-        self
-    }
-}
-
-impl Default for Code<TwoPhaseCommit, dyn tpc::Rules> {
-    fn default() -> Self {
-        Self::published(&tpc::Published)
-    }
-}
-
-impl<V: Data> Default for Code<PaxosOn<V>, dyn paxos::Rules> {
-    fn default() -> Self {
-        Self::published(&paxos::Published)
-    }
-}
-
-impl<M: StateMachine> Default for Code<raft::Raft<M, &'static dyn raft::Rules>, dyn raft::Rules> {
-    fn default() -> Self {
-        Self::published(&raft::Published)
-    }
-}
-
-impl<M: StateMachine> Default
-    for Code<multi_paxos::MultiPaxos<M, &'static dyn multi_paxos::Rules>, dyn multi_paxos::Rules>
-{
-    fn default() -> Self {
-        Self::published(&multi_paxos::Published)
-    }
-}
-
-/// Builds a mutant's `Code` by overriding the given methods of the `$rules` trait.
-macro_rules! with_rule {
-    ($rules:path, $(fn $rule:ident $arguments:tt -> $result:ty $body:block),+ $(,)?) => {{
-        struct Changed;
-        impl $rules for Changed {
-            $(fn $rule $arguments -> $result $body)+
-        }
-        Code::overriding(&[$(stringify!($rule)),+], &Changed as &dyn $rules)
-    }};
-}
-
-use with_rule;
-
-/// Like `with_rule`, for a rule that ignores its arguments and always returns the same value.
-macro_rules! with_constant {
-    ($rules:path, fn $rule:ident($($argument:ty),*) -> $result:ty = $value:expr) => {
-        $crate::mutants::with_rule!($rules, fn $rule(&self $(, _: $argument)*) -> $result { $value })
-    };
-}
-
-use with_constant;
 
 /// Erases the disk whenever the process starts.
 fn forget<P: Protocol>(_: &mut P::State, input: &mut Input<P>) {

@@ -1,6 +1,4 @@
-//! The wrong rules that both `cargo actors` and `cargo catalogue` plant.
-//!
-//! This module is public for `quorate-models`, and may change in any release.
+//! The wrong rules that several mutants share.
 
 use quorate::protocol::ProcessId;
 use quorate::raft::{Index, Position, Term};

@@ -13,7 +13,7 @@ use crate::search::Settings;
 use crate::search::actors::{Beginning, DELIVERIES_END, Sampled, Target, Trial, Wait, kind};
 use crate::search::erased::ErasedState;
 use crate::search::monitor::Monitor;
-use crate::search::subsumption::map_chunks;
+use crate::search::parallel::map_chunks;
 
 const BATCH: usize = 128;
 /// The report prints at most this many states of the slowest run.

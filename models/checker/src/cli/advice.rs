@@ -11,7 +11,6 @@ use super::line::CommandLine;
 use super::plan::Planned;
 use crate::families::assumptions::FlagList;
 use crate::families::entry::{Subject, no_flags};
-use crate::families::features::Features;
 use crate::families::instances::DEFAULT;
 use crate::properties::{End, Progress};
 use crate::reports::report::{PropertyReport, Report, Stop, is_liveness};
@@ -66,14 +65,9 @@ impl Undecided<'_> {
         if let Some(limit) = limit.filter(|_| report.stopped == Some(Stop::Search(End::Memory))) {
             paragraph(&format!("This process may use only {limit}."));
         }
-        let for_safety = |commands: Vec<String>| match self.is_safety_open() {
-            true => commands,
-            false => Vec::new(),
-        };
-        let (reduced, walks) = (for_safety(self.reduced()), for_safety(vec![self.walks()]));
+        let walks = Vec::from_iter(self.is_safety_open().then(|| self.walks()));
         let choices = [
             ("Raise the limit", Vec::from_iter(self.with_higher_limit())),
-            ("Reduce the states, for safety only", reduced),
             ("Lower a bound", self.smaller()),
             ("Take random walks, which prove nothing", walks),
         ];
@@ -153,55 +147,6 @@ impl Undecided<'_> {
             kept.push_str(" --confirm-liveness");
         }
         Some(self.command("check", &self.given(), &(flag + &kept)))
-    }
-
-    fn reduced(&self) -> Vec<String> {
-        let (entry, report) = (self.planned.entry, self.report);
-        let symmetry = entry
-            .features()
-            .map_or_else(Vec::new, Features::symmetry_flags);
-        let is_on = |(flag, value): &(&str, &str)| {
-            let own = &report.parameters[flag.trim_start_matches('-')];
-            value.parse::<Value>().is_ok_and(|it| it == *own)
-        };
-        let flags = symmetry
-            .iter()
-            .map(|(flag, value)| format!("{flag} {value}"));
-        let symmetric = (!symmetry.iter().all(is_on)).then(|| self.changed(&{ flags }.join(" ")));
-        let search = match report.tuples {
-            Some(_) => (!report.is_merged && self.allows_merging()).then_some("--search merging"),
-            None => {
-                (self.allows_subsumption(&Settings::default())).then_some("--search subsumption")
-            }
-        };
-        let search = search.map(|flag| self.command("check", &self.given(), flag));
-        symmetric.flatten().into_iter().chain(search).collect()
-    }
-
-    /// Whether `--search merging` applies to the instance being checked.
-    ///
-    /// A model may have extra instances that are built separately, on Stateright's `ActorModel`
-    /// (`fixed_instances`). The flag has no effect on those.
-    fn allows_merging(&self) -> bool {
-        let fixed = self.planned.entry.fixed_instances();
-        let settings = Settings {
-            properties: Some(&[]),
-            ..Settings::default()
-        };
-        fixed
-            .iter()
-            .all(|it| it.listed.instance != self.planned.instance)
-            && self.allows_subsumption(&settings)
-    }
-
-    fn allows_subsumption(&self, settings: &Settings<'_>) -> bool {
-        let entry = self.planned.entry;
-        let mut listed = entry.instances().into_iter();
-        let own = listed.find(|it| it.instance == self.planned.instance);
-        let flags = FlagList::of_text(&own.map(|it| it.flags).unwrap_or_default());
-        let model = entry.model_with(&flags.with(&self.given()).words().join(" "));
-        self.report.engine == Engine::Quorate
-            && model.is_ok_and(|model| model.allows_subsumption(settings))
     }
 
     /// Suggests commands that check a smaller model. Each command lowers one bound, such as the

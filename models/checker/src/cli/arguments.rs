@@ -10,7 +10,7 @@ use clap::{Arg, ArgMatches, Command};
 use super::interrupt;
 use super::line::{CommandLine, Format};
 use super::syntax::{
-    ALLOWED_HOSTS, CONFIRM_LIVENESS, FAIL_FAST, LIVENESS, SEARCH, STATERIGHT, STATES_MAX,
+    ALLOWED_HOSTS, CONFIRM_LIVENESS, DEEP, FAIL_FAST, LIVENESS, SEARCH, STATERIGHT, STATES_MAX,
     STATES_MAX_FLAG, is_refused,
 };
 use crate::families::assumptions::{FlagList, for_liveness};
@@ -126,14 +126,21 @@ pub fn refuse_misplaced(syntax: &Command, matches: &ArgMatches) -> Result<(), Us
         Some(("check", check)) => engine(check) != Engine::Quorate,
         _ => false,
     };
-    if has_own_search && matches!(search(matches), Search::Subsumption | Search::Merging) {
+    if has_own_search && search(matches) == Search::Subsumption {
         let why = "--search applies only to check and mutants with the default engine: omit it";
         return Err(UsageError(why.to_owned()));
     }
     if states_max(matches) != usize::MAX {
         require_own_check(matches, STATES_MAX_FLAG)?;
     }
+    if is_deep(matches) {
+        require_own_check(matches, "deep")?;
+    }
     refuse_search_flags(syntax, matches)
+}
+
+pub fn is_deep(matches: &ArgMatches) -> bool {
+    given(matches, DEEP) == Some(&true)
 }
 
 /// Rejects `flag` unless the command is `check`, with the default engine.
@@ -207,7 +214,6 @@ pub(crate) fn settings(matches: &ArgMatches) -> Settings<'static> {
         explains_search: search(matches) != Search::Automatic,
         fails_fast: given(matches, FAIL_FAST) == Some(&true),
         states_max: states_max(matches),
-        caches_properties: !matches.get_flag("no-property-cache"),
         fingerprint_bits: match matches.get_one::<String>("fingerprint").map(String::as_str) {
             Some("128") => FingerprintBits::Bits128,
             _ => FingerprintBits::Bits64,
@@ -280,7 +286,7 @@ pub(crate) fn refuse_without_model(
 }
 
 /// Replaces clap's misleading suggestions for an unknown flag. For example, clap would suggest
-/// the catalogue's `--deep` for `--depth`, but `--deep` takes hours.
+/// `--deep` for `--depth`, but `--deep` makes a check longer.
 pub(crate) fn with_better_tip(mut error: clap::Error) -> clap::Error {
     let is = |kind, flag: &str| error.get(kind) == Some(&ContextValue::String(flag.to_owned()));
     let tip = match () {

@@ -7,7 +7,7 @@ use super::line::CommandLine;
 use super::plan::matching;
 use crate::explorer::server::{Front, ServerSettings};
 use crate::explorer::{ServeError, Site};
-use crate::families::entry::{Entry, Subject, no_flags};
+use crate::families::entry::{Subject, no_flags};
 use crate::families::selection::Selection;
 use crate::reports::listed::UsageError;
 use crate::reports::opened::Opened;
@@ -22,7 +22,7 @@ pub fn run(
     limits: Settings<'static>,
 ) -> Result<Outcome, UsageError> {
     let alone;
-    let (entry, asked, flags) = match (matches.subcommand(), line.models) {
+    let (entry, subject, flags) = match (matches.subcommand(), line.models) {
         // The user named no model. Open the first model, because the page offers all of them.
         (None, [first, ..]) => {
             arguments::refuse_without_model(line, matches)?;
@@ -36,15 +36,8 @@ pub fn run(
         }
         _ => arguments::opened(line, matches)?,
     };
-    let open = |subject| {
-        let parameters = arguments::parameters(matches, entry, subject, flags)?;
-        Ok::<_, UsageError>((subject, entry.open(subject, &parameters)?, parameters))
-    };
-    // If the user passes `--stateright` and names no instance, try the instance that is built on
-    // `ActorModel`. The user did not ask for that instance, so a failure to open it is not an
-    // error. The default instance opens instead.
-    let as_actors = actor_instance(entry, asked, matches, flags).and_then(|it| open(it).ok());
-    let (subject, opened, parameters) = as_actors.map_or_else(|| open(asked), Ok)?;
+    let parameters = arguments::parameters(matches, entry, subject, flags)?;
+    let opened = entry.open(subject, &parameters)?;
     note_flags_of_check(&opened, matches)?;
     let address: &String = matches.get_one("address").expect("it has a default");
     let cannot_serve = |error: ServeError| UsageError(error.to_string());
@@ -63,24 +56,6 @@ pub fn run(
         launch: None,
     };
     site.serve_with(opened, line.models, settings)
-}
-
-/// Returns the instance that `--stateright` opens if the user names no instance or mutant.
-fn actor_instance(
-    entry: &dyn Entry,
-    asked: Subject<'_>,
-    matches: &ArgMatches,
-    flags: &ArgMatches,
-) -> Option<Subject<'static>> {
-    let is_named = arguments::last_given::<String>(matches, "instance").is_some();
-    if is_named || !matches!(asked, Subject::Instance(_)) || !arguments::wants_stateright(matches) {
-        return None;
-    }
-    let fixed = entry.fixed_instances().into_iter().next();
-    let fixed = fixed.filter(|_| !arguments::has_parameters(entry, flags));
-    let name = fixed.map(|it| it.listed.instance);
-    name.or(entry.presentation().actor_instance)
-        .map(Subject::Instance)
 }
 
 /// Warns about flags that have no effect. `explore` accepts the flags of `check`, but ignores some

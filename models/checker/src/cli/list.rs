@@ -67,16 +67,6 @@ pub fn model(line: &CommandLine, model: &dyn Entry, is_verbose: bool) {
         true => instances("Instances", &sections.other, verbose),
         false => instances("Other instances", &sections.other, verbose),
     }
-    match &sections.generated[..] {
-        all @ [first, .., last] if !is_verbose => paragraph(&format!(
-            "\nGenerated instances: {} combinations of features and faults, from {} to {}. \
-             --verbose lists them.",
-            all.len(),
-            first.instance,
-            last.instance
-        )),
-        all => instances("Generated instances", all, verbose),
-    }
     let mutants = model.mutants();
     if !mutants.is_empty() {
         print("\nMutants:");

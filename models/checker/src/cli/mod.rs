@@ -33,8 +33,7 @@ pub mod lanes;
 pub mod layout;
 mod line;
 mod list;
-#[doc(hidden)]
-pub mod liveness;
+mod liveness;
 mod model_help;
 #[doc(hidden)]
 pub mod output;
@@ -42,22 +41,18 @@ pub mod output;
 pub mod plan;
 #[doc(hidden)]
 pub mod printed_runs;
-#[doc(hidden)]
-pub mod program;
+pub(crate) mod program;
 #[doc(hidden)]
 pub mod progress;
 #[doc(hidden)]
 pub mod sample;
-#[doc(hidden)]
-pub mod session;
-#[doc(hidden)]
-pub mod summary;
+mod session;
+mod summary;
 #[doc(hidden)]
 pub mod syntax;
 #[cfg(test)]
 mod tests;
-#[doc(hidden)]
-pub mod verdict;
+mod verdict;
 mod violations;
 mod walked;
 
@@ -66,7 +61,7 @@ pub use layout::{Table, json, paragraph, print};
 pub use line::{AddedCommand, CommandLine, Format};
 pub(crate) use output::failure;
 use plan::Plan;
-use session::{Session, worst};
+use session::Session;
 
 const WRONG_USAGE: u8 = 2;
 
@@ -77,7 +72,7 @@ impl CommandLine {
     }
 
     fn outcome(&self, arguments: Vec<OsString>) -> Result<Outcome, UsageError> {
-        let syntax = syntax::command(self, Vec::new(), Vec::new());
+        let syntax = syntax::command(self);
         let session = Session::parse(self, syntax, arguments);
         arguments::refuse_misplaced(&session.syntax, &session.matches)?;
         dispatch(&session)
@@ -97,8 +92,7 @@ pub fn exit_code(outcome: Result<Outcome, UsageError>) -> ExitCode {
 }
 
 /// Runs the command that the user has given.
-#[doc(hidden)]
-pub fn dispatch(session: &Session<'_>) -> Result<Outcome, UsageError> {
+fn dispatch(session: &Session<'_>) -> Result<Outcome, UsageError> {
     let (line, matches, format) = (session.line, &session.matches, session.format);
     if let None | Some("check" | "mutants" | "simulate") = matches.subcommand_name() {
         interrupt::listen();
@@ -106,7 +100,11 @@ pub fn dispatch(session: &Session<'_>) -> Result<Outcome, UsageError> {
     match matches.subcommand() {
         None | Some(("check", _)) => {
             let check = matches.subcommand_matches("check");
-            session.check(&Plan::of_check(line, check, &session.settings)?)
+            let mut plan = Plan::of_check(line, check, &session.settings)?;
+            if arguments::is_deep(matches) {
+                plan.deepen()?;
+            }
+            session.check(&plan)
         }
         Some(("list", list)) => {
             let model = list.get_one::<String>("model");
@@ -119,10 +117,7 @@ pub fn dispatch(session: &Session<'_>) -> Result<Outcome, UsageError> {
             }
             Ok(Outcome::AsExpected)
         }
-        Some(("mutants", flags)) => {
-            let outcomes = session.check_mutants(session.select_mutants(flags)?)?;
-            Ok(outcomes.map_or_else(|| session.interrupted(), worst))
-        }
+        Some(("mutants", flags)) => session.check_mutants(flags),
         Some(("simulate", simulate)) => {
             let (entry, subject, flags) = arguments::opened(line, simulate)?;
             let (walks, first_seed) = arguments::walks(flags)?;

@@ -301,9 +301,8 @@ impl<'a> Printer<'a> {
         }
     }
 
-    /// Prints a mutant and its shortest counterexample. `flags` holds the user's parameter
-    /// overrides, which are repeated in the printed `explore` command.
-    pub(crate) fn mutant(&self, report: &MutantReport, flags: Option<&str>) {
+    /// Prints a mutant and its shortest counterexample.
+    pub(crate) fn mutant(&self, report: &MutantReport) {
         paragraph(&format!("{}: {}", report.mutant, report.summary));
         let (title, instance) = (report.breaks_title, report.instance);
         let result = match (report.steps, &report.panic) {
@@ -327,11 +326,8 @@ impl<'a> Printer<'a> {
         }
         indented(&report.reason);
         if let Some(address) = &report.address {
-            let changed = flags.map(|flags| format!(" --instance {instance} {flags}"));
-            let changed = changed.unwrap_or_default();
-            let arguments = format!("{} --mutant {}{changed}", report.model, report.mutant);
-            let arguments = arguments.split_whitespace().map(str::to_owned);
-            self.link(&arguments.collect_vec(), address);
+            let arguments = [report.model, "--mutant", report.mutant];
+            self.link(&arguments.map(str::to_owned), address);
         }
         print("");
     }

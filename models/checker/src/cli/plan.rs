@@ -84,6 +84,31 @@ impl<'a> Plan<'a> {
         Self::of_command(line, check)?.with_properties(&wanted, only_safety, settings)
     }
 
+    /// Adds each model's larger instances, for `--deep`.
+    pub fn deepen(&mut self) -> Result<(), UsageError> {
+        if !self.is_whole {
+            let why = "--deep chooses the instances and checks all properties: omit --instance, \
+                       --liveness, --safety, --property and all parameters";
+            return Err(UsageError(why.to_owned()));
+        }
+        let by_default = std::mem::take(&mut self.instances).into_iter();
+        for (_, own) in &by_default.chunk_by(|planned| planned.entry.name()) {
+            self.instances.extend(own);
+            let entry = self.instances.last().expect("a chunk has an item").entry;
+            for listed in entry.instances() {
+                if listed.is_deep && !listed.by_default {
+                    self.instances.push(Planned {
+                        entry,
+                        instance: listed.instance.to_owned(),
+                        flags: no_flags(entry),
+                        properties: None,
+                    });
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// Plans the instances that a command names. Its flags may come before or after the model's name.
     pub fn of_command(line: &CommandLine, check: &ArgMatches) -> Result<Self, UsageError> {
         let name = arguments::last_given::<String>(check, "instance").map(String::as_str);

@@ -1,7 +1,5 @@
 //! A command line for a single model. The model does not have to implement
 //! [`Family`](crate::entry::Family).
-//!
-//! This module is public for `quorate-system`, and may change in any release.
 
 use std::ffi::OsString;
 use std::fmt::{self, Debug};
@@ -51,16 +49,6 @@ pub struct Program<P> {
 }
 
 impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
-    /// Runs the command line with the arguments of this process.
-    pub fn main(self) -> ExitCode {
-        self.main_with_args(std::env::args_os().collect())
-    }
-
-    /// Runs the command line with these arguments. The first one is the program's name.
-    pub(crate) fn main_with_args(self, arguments: Vec<OsString>) -> ExitCode {
-        self.main_with_commands(arguments, &[])
-    }
-
     pub(crate) fn main_with_commands(
         mut self,
         mut arguments: Vec<OsString>,

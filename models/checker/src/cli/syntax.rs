@@ -17,6 +17,7 @@ use crate::search::{Engine, Search};
 pub(crate) const COMPLETIONS: &str = "completions";
 pub(crate) const EXPORT: &str = "export";
 
+pub(crate) const DEEP: &str = "deep-tier";
 pub(crate) const FAIL_FAST: &str = "fail-fast";
 pub const STATES_MAX: &str = "states-of-search";
 pub const STATES_MAX_FLAG: &str = "stop-at-states";
@@ -33,15 +34,22 @@ pub const CONFIRM_LIVENESS_HELP: &str =
 /// The heading under which the help lists the flags that control a search.
 const SEARCH_OPTIONS: &str = "Search options";
 
-/// The commands of `line`. The catalogue also has `own_flags`, which control a search, and
-/// `own_commands`.
-pub fn command(line: &CommandLine, own_flags: Vec<Arg>, own_commands: Vec<Command>) -> Command {
+/// The commands of `line`.
+pub fn command(line: &CommandLine) -> Command {
     let mut flags = Vec::from(limit_flags());
     flags.extend(search_flags());
     flags.retain(|flag| {
         ![FAIL_FAST, STATES_MAX, SEARCH].contains(&flag.get_id().as_str()) || !is_taken(line, flag)
     });
-    flags.extend(own_flags);
+    let has_deep = |model: &&dyn Entry| model.instances().iter().any(|it| it.is_deep);
+    if line.models.iter().any(has_deep) {
+        flags.push(
+            search_flag(DEEP)
+                .long("deep")
+                .help("Also check the larger instances")
+                .action(ArgAction::SetTrue),
+        );
+    }
     flags.push(
         search_flag("verbose")
             .short('v')
@@ -76,9 +84,8 @@ pub fn command(line: &CommandLine, own_flags: Vec<Arg>, own_commands: Vec<Comman
         .args(&flags)
         .subcommand(without_search_flags(list()))
         .subcommand(check(line))
-        .subcommand(mutants(line))
+        .subcommand(mutants())
         .subcommand(simulate(line))
-        .subcommands(own_commands.into_iter().map(without_search_flags))
         .subcommand(without_search_flags(explore(line)))
         .subcommand(without_search_flags(draw(line)))
         .subcommands(unless_replaced(export(line)))
@@ -117,7 +124,7 @@ pub fn limit_flags() -> [Arg; 3] {
     ]
 }
 
-fn search_flags() -> [Arg; 5] {
+fn search_flags() -> [Arg; 4] {
     [
         search_flag(STATES_MAX)
             .long(STATES_MAX_FLAG)
@@ -135,9 +142,6 @@ fn search_flags() -> [Arg; 5] {
             .value_name("BITS")
             .value_parser(["64", "128"])
             .default_value("64"),
-        search_flag("no-property-cache")
-            .help("Evaluate every property on every state, without caching results")
-            .action(ArgAction::SetTrue),
         search_flag(FAIL_FAST)
             .help("Stop at the first unexpected violation")
             .action(ArgAction::SetTrue),
@@ -204,8 +208,7 @@ fn list() -> Command {
         )
 }
 
-fn mutants(line: &CommandLine) -> Command {
-    let has_actors = |model: &&dyn Entry| model.presentation().actor_instance.is_some();
+fn mutants() -> Command {
     Command::new("mutants")
         .about("Check that the model checker finds each planted bug")
         .arg(
@@ -214,13 +217,6 @@ fn mutants(line: &CommandLine) -> Command {
                 .help("Check only this model's mutants"),
         )
         .arg(option("mutant", "NAME").help("Check only this mutant"))
-        .arg(
-            option("framework", "FRAMEWORK")
-                .help("Framework that models the environment")
-                .value_parser(["system", "actor-model"])
-                .default_value("system")
-                .hide(!line.models.iter().any(has_actors)),
-        )
 }
 
 fn check(line: &CommandLine) -> Command {
@@ -316,7 +312,7 @@ fn explore(line: &CommandLine) -> Command {
         .global(true);
     let stateright = Arg::new(STATERIGHT)
         .long("stateright")
-        .help("Serve Stateright's own Explorer; by default it shows the actor model")
+        .help("Serve Stateright's own Explorer")
         .action(ArgAction::SetTrue)
         .global(true);
     let allowed_hosts = Arg::new(ALLOWED_HOSTS)

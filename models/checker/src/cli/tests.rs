@@ -16,10 +16,10 @@ use crate::properties::{Claimed, Condition, Property};
 use crate::reports::exhibit::Exhibit;
 use crate::reports::listed::MutantSummary;
 use crate::reports::report::Report;
-use crate::search::Settings;
+use crate::search::{FingerprintBits, Settings};
 
 thread_local! {
-    /// The value of `caches_properties` in each search that this thread has started.
+    /// For each search that this thread has started, whether its fingerprints have 128 bits.
     static RECEIVED: RefCell<Vec<bool>> = const { RefCell::new(Vec::new()) };
 }
 
@@ -51,7 +51,7 @@ fn plain() -> Box<dyn AnyModel> {
 
 impl AnyModel for Recorder {
     fn run(&self, request: &Request<'_>) -> Report {
-        RECEIVED.with_borrow_mut(|received| received.push(request.settings.caches_properties));
+        RECEIVED.with_borrow_mut(|received| received.push(request.settings.fingerprint_bits == FingerprintBits::Bits128));
         plain().run(request)
     }
 
@@ -91,7 +91,7 @@ impl Family for Recorder {
     }
 }
 
-/// Runs a command, and returns the value of `caches_properties` in each of its searches.
+/// Runs a command, and returns for each of its searches whether the fingerprints have 128 bits.
 fn run(words: &str) -> Result<Vec<bool>, UsageError> {
     let line = CommandLine {
         name: "test",
@@ -106,7 +106,7 @@ fn run(words: &str) -> Result<Vec<bool>, UsageError> {
 }
 
 #[test]
-fn every_command_that_searches_passes_the_property_cache_setting_to_the_model() {
+fn every_command_that_searches_passes_the_size_of_fingerprints_to_the_model() {
     for command in [
         "",
         "check recorder --instance default",
@@ -114,17 +114,17 @@ fn every_command_that_searches_passes_the_property_cache_setting_to_the_model() 
         "simulate recorder --seeds 1",
         "simulate recorder --seeds 1 --mutant same",
     ] {
-        assert_eq!(run(command).expect(command), [true], "{command}");
-        let uncached = format!("{command} --no-property-cache");
-        assert_eq!(run(&uncached).expect(command), [false], "{uncached}");
+        assert_eq!(run(command).expect(command), [false], "{command}");
+        let wider = format!("{command} --fingerprint 128");
+        assert_eq!(run(&wider).expect(command), [true], "{wider}");
     }
 }
 
 #[test]
-fn a_command_that_does_not_search_refuses_no_property_cache() {
-    for command in ["list --no-property-cache", "--no-property-cache list"] {
+fn a_command_that_does_not_search_refuses_a_size_of_fingerprints() {
+    for command in ["list --fingerprint 128", "--fingerprint 128 list"] {
         let UsageError(message) = run(command).expect_err(command);
-        assert!(message.starts_with("--no-property-cache "), "{message}");
+        assert!(message.starts_with("--fingerprint "), "{message}");
     }
 }
 

@@ -30,7 +30,6 @@ const MODULES: &[&str] = &modules![
     "navigation",
     "search",
     "play",
-    "free",
     "tour",
     "steps",
     "actions",

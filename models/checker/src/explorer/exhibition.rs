@@ -5,7 +5,6 @@ use std::sync::{Arc, OnceLock};
 use serde_json::{Value, json};
 
 use super::bounds::{Bound, Relaxed, relaxations};
-use super::free_play::{self, Free};
 use super::parameters::parameters;
 use super::searches::Searches;
 use super::state_graph::{STEPS_BEFORE, StateGraph};
@@ -21,8 +20,6 @@ pub struct Exhibition {
     pub opened: Opened,
     /// Where the model came from. `None` if a program passed it to the server directly.
     pub origin: Option<(&'static dyn Entry, Selection)>,
-    /// The settings of free play, the mode that lifts the model's bounds. `None` outside that mode.
-    pub free: Option<Free>,
     pub searches: Arc<Searches>,
     relaxations: OnceLock<Vec<Relaxed>>,
     /// The cached graph of all reachable states, or `None` if the instance is too large.
@@ -34,13 +31,11 @@ impl Exhibition {
     pub fn new(
         opened: Opened,
         origin: Option<(&'static dyn Entry, Selection)>,
-        free: Option<Free>,
     ) -> Arc<Self> {
         Arc::new(Self {
             searches: Searches::of(&opened.exhibit),
             opened,
             origin,
-            free,
             relaxations: OnceLock::new(),
             whole_graph: OnceLock::new(),
             trail: Trail::default(),
@@ -48,9 +43,6 @@ impl Exhibition {
     }
 
     pub fn bounds(&self, numbers: &RunNumbers) -> Result<Vec<Bound>, NoSuchRun> {
-        if self.free.is_some() {
-            return Ok(Vec::new());
-        }
         let relaxations = self.relaxations.get_or_init(|| match &self.origin {
             Some((entry, selection)) => relaxations(*entry, selection),
             None => Vec::new(),
@@ -94,23 +86,9 @@ impl Exhibition {
     /// The response of `/api/parameters`.
     pub fn parameters(&self) -> Option<Value> {
         let (entry, chosen) = self.origin.as_ref()?;
-        let (presentation, free) = (entry.presentation(), self.free.as_ref());
-        let mut all = parameters(*entry, free.map_or(chosen, |free| &free.selection));
-        all.retain(|it| !free.is_some_and(|free| free.fixes(&it.flag)));
+        let presentation = entry.presentation();
+        let mut all = parameters(*entry, chosen);
         all.sort_by_key(|it| presentation.rank_of_parameter(&it.flag));
-        let query = match free {
-            Some(_) => format!("{}&{}", chosen.query(), free_play::QUERY),
-            None => chosen.query(),
-        };
-        let fixed = entry.fixed_instances();
-        let is_fixed = fixed
-            .iter()
-            .any(|it| it.listed.instance == self.opened.about.instance);
-        Some(json!({
-            "query": query,
-            "all": all,
-            "offers_free_play": presentation.free_play.is_some() && !is_fixed,
-            "free_play": free.map(|free| json!({ "limits": free.play.limits })),
-        }))
+        Some(json!({ "query": chosen.query(), "all": all }))
     }
 }

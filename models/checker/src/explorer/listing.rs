@@ -2,7 +2,6 @@
 
 use serde_json::{Value, json};
 
-use super::free_play;
 use crate::families::entry::Entry;
 use crate::families::sections::Sections;
 use crate::families::selection::Selection;
@@ -23,15 +22,13 @@ pub fn listed(model: &dyn Entry) -> Value {
         "sections": {
             "headline": names(&sections.headline),
             "other": names(&sections.other),
-            "generated": names(&sections.generated),
         },
         "mutants": mutants.map(|it| it.with_title(presentation.title(it.breaks))).collect::<Vec<_>>(),
         "tours": tours.collect::<Vec<_>>(),
     })
 }
 
-/// Returns the card for `model` on the Explorer's front page. If the model supports free play
-/// (exploring without bounds), the card links to that mode.
+/// Returns the card for `model` on the Explorer's front page.
 pub fn card(model: &dyn Entry) -> Value {
     let tours = model.tours().into_iter().map(|tour| {
         let texts = tour.runs.iter().flat_map(|run| &run.texts);
@@ -40,18 +37,13 @@ pub fn card(model: &dyn Entry) -> Value {
     let presentation = model.presentation();
     let selection = Selection {
         model: model.name().to_owned(),
-        instance: presentation.free_play_instance.map(str::to_owned),
         ..Selection::default()
-    };
-    let query = match presentation.free_play {
-        Some(_) => format!("{}&{}", selection.query(), free_play::QUERY),
-        None => selection.query(),
     };
     json!({
         "model": model.name(),
         "heading": presentation.heading.unwrap_or(model.name()),
         "summary": model.summary(),
-        "query": query,
+        "query": selection.query(),
         "tours": tours.collect::<Vec<_>>(),
     })
 }

@@ -10,15 +10,12 @@ mod assets;
 mod bounds;
 mod error;
 mod exhibition;
-mod free_play;
 pub(crate) mod hosts;
 mod http;
 pub(crate) mod itf;
 mod launch;
 mod listing;
 mod parameters;
-#[doc(hidden)]
-pub mod recording;
 mod scheduler;
 mod searches;
 pub(crate) mod server;

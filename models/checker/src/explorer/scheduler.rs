@@ -9,12 +9,8 @@ use serde::Serialize;
 
 use crate::properties::Condition;
 use crate::reports::exhibit::Exhibit;
-use crate::reports::shown::{ActionKind, InFlight, Intervention};
+use crate::reports::shown::{ActionKind, Intervention};
 use crate::search::erased::{ErasedAction, ErasedState};
-
-/// When the Explorer runs a model without bounds, messages can pile up on a link that cannot
-/// deliver. The scheduler starts to drop them once the link holds more than this many.
-const STUCK_MAX: usize = 2;
 
 #[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
 enum Class {
@@ -55,7 +51,6 @@ pub struct Played {
 
 pub struct Scheduler<'a> {
     pub exhibit: &'a Exhibit,
-    pub is_free: bool,
     pub injects_faults: bool,
     pub random: Rng,
 }
@@ -89,7 +84,6 @@ impl Scheduler<'_> {
         let weighted = present.map(|class| (class, self.weight(class, is_busy)));
         let weighted = weighted.collect_vec();
         let class = match weighted.iter().map(|(_, weight)| weight).sum() {
-            0 if self.is_free && self.exhibit.typed.limit(state).is_some() => return None,
             // Fault injection is off, but every enabled action counts as a fault. Allow a
             // `Disruption` (a premature timeout or a request such as an abort), because a stalled
             // run may need one to make progress.
@@ -132,15 +126,6 @@ impl Scheduler<'_> {
         let typed = &self.exhibit.typed;
         let effects = successors.iter().map(|(it, _)| typed.intervention(it));
         let effects = effects.collect_vec();
-        let link = |message: &InFlight| (message.from, message.to);
-        let scene = self.is_free.then(|| typed.scene(state)).flatten();
-        let mut stuck = (scene.iter().flat_map(|it| &it.messages)).counts_by(link);
-        stuck.retain(|_, messages| *messages > STUCK_MAX);
-        for effect in &effects {
-            if let Some(Intervention::Deliver(message)) = effect {
-                stuck.remove(&link(message));
-            }
-        }
         let classes = successors
             .iter()
             .zip(effects)
@@ -148,7 +133,6 @@ impl Scheduler<'_> {
                 let is_disruptive = typed.is_disruptive(state, action);
                 match effect {
                     _ if next == state => Class::Idle,
-                    Some(Intervention::Drop(it)) if stuck.contains_key(&link(&it)) => Class::Work,
                     Some(Intervention::Deliver(_)) => Class::Work,
                     Some(Intervention::Drop(_)) => Class::Loss,
                     Some(Intervention::Crash) => Class::Crash,
@@ -168,14 +152,9 @@ impl Scheduler<'_> {
     }
 
     /// Whether this step newly violates a safety property.
-    ///
-    /// When the Explorer runs a model without bounds (`is_free`), properties that are expected to
-    /// fail are ignored. They would keep halting the run: a model of weak consistency violates a
-    /// dozen properties by design.
     fn violates(&self, from: &ErasedState, action: &ErasedAction, to: &ErasedState) -> bool {
         let (model, properties, _) = self.exhibit.claimed.parts();
-        let mut watched = properties.iter().filter(|it| it.expected || !self.is_free);
-        watched.any(|property| match &property.condition {
+        properties.iter().any(|property| match &property.condition {
             Condition::Always(holds) => !holds(model, to) && holds(model, from),
             Condition::EveryStep(holds) => !holds(model, from, action, to),
             _ => false,

@@ -17,8 +17,6 @@
 //!   is empty if the model has no diagrams.
 //! * `GET /api/itf/RUN` returns the trace, and `/api/graph/RUN` returns the state graph.
 //! * `GET /api/play/RUN?steps=10&faults=true&seed=1` returns up to 1,000 further random steps.
-//! * `GET /api/window/RUN?play=free&from=1` returns the states of free play, starting at step
-//!   `from`. In free play, `/api/diagram` also accepts `from`.
 //! * `POST /api/search` starts a search. With `claim=2`, the search ends when property 2 is
 //!   decided.
 //! * `GET /api/search` reports the search's progress, and `POST /api/stop` stops it.
@@ -27,8 +25,7 @@
 //!
 //! By default, a request refers to the model on the command line. The query can select:
 //!
-//! * another model, as in `model=raft&instance=crash` or `model=raft&mutant=figure-8&--terms=5`;
-//! * free play, with `play=free`;
+//! * another model, as in `model=raft&instance=split-votes` or `model=raft&mutant=figure-8&--terms=5`;
 //! * an infinite run, with `cycle=N`: all steps after the first N repeat forever.
 //!
 //! A query with `explore=…` names the command line that has made the link. Another Explorer refuses
@@ -48,11 +45,9 @@ use fastrand::Rng;
 use itertools::Itertools;
 use serde::Serialize;
 use serde_json::json;
-use stateright::Model;
 
 use super::assets;
 use super::exhibition::Exhibition;
-use super::free_play::Free;
 use super::hosts::Hosts;
 use super::http::{self, Request, Response};
 use super::launch::{self, Launch};
@@ -74,7 +69,7 @@ use crate::search::panics::{self, describe_panic};
 const WIDTH: u16 = 900;
 /// Once the server has cached this many models, it evicts those that are not in use.
 const OPEN_MAX: usize = 64;
-/// The maximum number of steps for `/api/play`, and of states for `/api/window`.
+/// The maximum number of steps for `/api/play`.
 const STEPS_MAX: usize = 1000;
 
 /// The page that the server shows at `/`.
@@ -105,9 +100,8 @@ pub struct Server {
     models: &'static [&'static dyn Entry],
     /// The default model, for requests that do not name one.
     first: Arc<Exhibition>,
-    /// Caches the other models that requests have named. The `bool` in the key is true if the
-    /// request had `play=free`, which lifts the model's bounds.
-    others: Mutex<HashMap<(Selection, bool), Arc<Exhibition>>>,
+    /// Caches the other models that requests have named.
+    others: Mutex<HashMap<Selection, Arc<Exhibition>>>,
     /// Caches each model's JSON entry in the response of `/api/models`.
     listed: Vec<OnceLock<String>>,
     /// The latest search. Only one search runs at a time.
@@ -139,7 +133,7 @@ impl Server {
         let origin = (settings.first).and_then(|it| Some((find(models, &it.model).ok()?, it)));
         Self {
             models,
-            first: Exhibition::new(first, origin, None),
+            first: Exhibition::new(first, origin),
             listed: models.iter().map(|_| OnceLock::new()).collect(),
             others: Mutex::default(),
             search: Mutex::default(),
@@ -238,7 +232,6 @@ impl Server {
             (_, "run", _) => json_response(&opened.exhibit.describe(&replayed()?, from()?)),
             ("GET", "plain", _) => json_response(&Plain::of(&opened.exhibit, &replayed()?)),
             (_, "diagram", _) => diagram(exhibition, &numbers()?, query),
-            ("GET", "window", _) => window(exhibition, &numbers()?, query),
             ("GET", "play", _) => play(exhibition, &numbers()?, query),
             ("GET", "scenes", _) => json_response(&opened.exhibit.scenes(&replayed()?, from()?)),
             ("GET", "bounds", _) => json_response(&exhibition.bounds(&numbers()?)?),
@@ -248,7 +241,7 @@ impl Server {
             ("GET", "parameters", "") => json_response(&exhibition.parameters()),
             ("GET", "search", "") => json_response(&exhibition.searches.view()),
             ("POST", "search", "") => {
-                self.search(exhibition, claim_of(exhibition, query)?)?;
+                self.search(exhibition, claim_of(exhibition, query)?);
                 json_response(&exhibition.searches.view())
             }
             ("POST", "stop", "") => {
@@ -262,45 +255,28 @@ impl Server {
     /// Returns the model that `query` names, or the default model if `query` names none.
     fn exhibition(&self, query: &str) -> Result<Arc<Exhibition>, Refused> {
         launch::admit(self.launch.as_ref(), query).map_err(|why| Refused(409, why))?;
-        let is_free = match query_value(query, "play").as_deref() {
-            None => false,
-            Some("free") => true,
-            Some(other) => {
-                return Err(Refused(
-                    400,
-                    format!("invalid play “{other}”: expected free"),
-                ));
-            }
+        let Some(selection) = Selection::of_query(query) else {
+            return Ok(Arc::clone(&self.first));
         };
-        let selection = match (Selection::of_query(query), &self.first.origin) {
-            (Some(selection), Some((_, first))) if selection == *first && !is_free => {
-                return Ok(Arc::clone(&self.first));
-            }
-            (Some(selection), _) => selection,
-            (None, _) if !is_free => return Ok(Arc::clone(&self.first)),
-            (None, Some((_, first))) => first.clone(),
-            (None, None) => return Err(Refused(404, "this model has no free play".into())),
-        };
-        let key = (selection.clone(), is_free);
-        if let Some(open) = lock(&self.others).get(&key) {
+        if let Some((_, first)) = &self.first.origin
+            && *first == selection
+        {
+            return Ok(Arc::clone(&self.first));
+        }
+        if let Some(open) = lock(&self.others).get(&selection) {
             return Ok(Arc::clone(open));
         }
         let entry = find(self.models, &selection.model)?;
-        let (opened, free) = match is_free {
-            true => Free::open(entry, &selection).map(|(opened, free)| (opened, Some(free)))?,
-            false => (selection.open(entry)?, None),
-        };
-        let opened = Exhibition::new(opened, Some((entry, selection)), free);
+        let opened = Exhibition::new(selection.open(entry)?, Some((entry, selection.clone())));
         let mut others = lock(&self.others);
         if others.len() >= OPEN_MAX {
             others.retain(|_, open| Arc::strong_count(open) > 1);
         }
-        Ok(Arc::clone(others.entry(key).or_insert(opened)))
+        Ok(Arc::clone(others.entry(selection).or_insert(opened)))
     }
 
     /// Starts a search, and stops the previous one.
-    fn search(&self, exhibition: &Exhibition, claim: Option<usize>) -> Result<(), Refused> {
-        refuse_free_play(exhibition)?;
+    fn search(&self, exhibition: &Exhibition, claim: Option<usize>) {
         // Take the lock before starting the search. Otherwise two concurrent requests could store
         // their searches in the wrong order, and the older search would replace the newer one.
         let mut latest = lock(&self.search);
@@ -308,7 +284,6 @@ impl Server {
         if let Some(previous) = latest.replace(started) {
             previous.stop();
         }
-        Ok(())
     }
 
     /// Serves a file of Stateright's page, or the status of the model that the query selects.
@@ -325,14 +300,13 @@ impl Server {
             return Err(Refused(404, format!("not found: {}", request.path)));
         }
         let exhibition = self.exhibition(&request.query)?;
-        refuse_free_play(&exhibition)?;
         let Opened { about, exhibit } = &exhibition.opened;
         let mutant = about.mutant.as_ref();
         let is_front = self.front == Front::Stateright;
         if is_front && !exhibition.searches.has_begun() {
             let target = mutant.map(|it| it.breaks);
             let claim = (exhibit.claims().iter()).position(|it| Some(it.name) == target);
-            self.search(&exhibition, claim)?;
+            self.search(&exhibition, claim);
         }
         let verdicts = Verdicts {
             exhibit,
@@ -355,42 +329,10 @@ fn claim_of(exhibition: &Exhibition, query: &str) -> Result<Option<usize>, Refus
     claim.transpose()
 }
 
-fn refuse_free_play(exhibition: &Exhibition) -> Result<(), Refused> {
-    let why = "free play has too many states to search: remove play=free from the address";
-    match exhibition.free {
-        Some(_) => Err(Refused(400, why.into())),
-        None => Ok(()),
-    }
-}
-
 fn parsed<T: FromStr>(query: &str, key: &str, expected: &str) -> Result<Option<T>, Refused> {
     let invalid = |text| Refused(400, format!("invalid {key} “{text}”: expected {expected}"));
     let value = query_value(query, key).map(|text| text.parse().map_err(|_| invalid(text)));
     value.transpose()
-}
-
-/// Handles `/api/window?from=N`, which returns the states of a run from step N onwards.
-fn window(exhibition: &Exhibition, numbers: &RunNumbers, query: &str) -> Result<Response, Refused> {
-    // A liveness property depends on the whole run, but this response omits the steps before
-    // `from`. So require `play=free`, because a model has no liveness properties in that mode.
-    if exhibition.free.is_none() {
-        return Err(Refused(
-            400,
-            "a window needs play=free: use /api/run".into(),
-        ));
-    }
-    let from: usize = parsed(query, "from", "a number of steps")?.unwrap_or(0);
-    if (numbers.actions.len().checked_sub(from)).is_none_or(|steps| steps >= STEPS_MAX) {
-        let why = format!("invalid from “{from}”: expected one of the last {STEPS_MAX} steps");
-        return Err(Refused(400, why));
-    }
-    let exhibit = &exhibition.opened.exhibit;
-    // Start one step early, because describing a step needs the state before that step.
-    let part = exhibition.follow(numbers, from.saturating_sub(1))?;
-    json_response(&json!({
-        "states": exhibit.window(&part, from.min(1)),
-        "initial_states": exhibit.claimed.model.init_states().len(),
-    }))
 }
 
 /// Continues a run with random steps.
@@ -402,7 +344,6 @@ fn play(exhibition: &Exhibition, numbers: &RunNumbers, query: &str) -> Result<Re
     }
     let mut scheduler = Scheduler {
         exhibit: &exhibition.opened.exhibit,
-        is_free: exhibition.free.is_some(),
         injects_faults: parsed(query, "faults", "true or false")?.unwrap_or(false),
         random: parsed(query, "seed", "a number")?.map_or_else(Rng::new, Rng::with_seed),
     };
@@ -421,14 +362,7 @@ fn diagram(
         _ => Colours::Dark,
     };
     let (exhibit, width) = (&exhibition.opened.exhibit, width.unwrap_or(WIDTH));
-    let from = parsed(query, "from", "a number of steps")?;
-    // `from` is the first step to draw. In the default mode, some models can draw a run only from
-    // its initial state. So ignore `from` unless the request selects the mode `play=free`.
-    let diagram = match from.filter(|_| exhibition.free.is_some()) {
-        Some(from) => (exhibit.typed).diagram(&exhibition.follow(numbers, from)?, width, colours),
-        None => exhibit.diagram(numbers, width, colours)?,
-    };
-    match diagram {
+    match exhibit.diagram(numbers, width, colours)? {
         Some(svg) => Ok(Response::new("image/svg+xml", svg)),
         // A browser logs every 404 as an error. To avoid that, the web page can pass
         // `missing=empty` and get an empty image instead.

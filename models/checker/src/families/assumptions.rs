@@ -33,7 +33,7 @@ impl FlagList {
         Self(list)
     }
 
-    /// Reads text such as `--crashes 1 --disk buffered`, in which every flag has a value.
+    /// Reads text such as `--crashes 1 --timers accurate`, in which every flag has a value.
     pub(crate) fn of_text(text: &str) -> Self {
         let pairs = text.split_whitespace().tuples();
         let flag = |(name, value): (&str, &str)| {

@@ -7,7 +7,6 @@ use crate::reports::listed::{MutantSummary, Named};
 use crate::reports::report::{MutantReport, Report, RunReport};
 use crate::reports::shown::{AsTree, Shows};
 use crate::search::Settings;
-use crate::search::together::{Sign, occur_together};
 
 /// A model and its properties, type-erased for the command line. [`any_model`] makes one, and a
 /// [`ModelCheck`](crate::ModelCheck) is one.
@@ -25,21 +24,6 @@ pub trait AnyModel {
     fn check_mutant(&self, mutant: &MutantSummary, settings: &Settings<'_>) -> MutantReport {
         let request = Request::mutant(mutant, settings);
         self.run(&request).into_mutant(mutant)
-    }
-
-    /// Each `Sign` detects the use of one protocol feature or fault. Returns whether a single run
-    /// shows all the signs, or `None` if the search reaches its state limit first.
-    #[doc(hidden)]
-    fn occur_together(&self, _signs: &[Sign], _states_max: usize) -> Option<bool> {
-        None
-    }
-
-    /// Whether the search may use subsumption, given the model's network and fault settings and the
-    /// selected properties. Subsumption skips a state `s` if some visited state equals `s` plus
-    /// extra messages in flight.
-    #[doc(hidden)]
-    fn allows_subsumption(&self, _settings: &Settings<'_>) -> bool {
-        false
     }
 
     /// Prepares the model for the Explorer. For a mutant, the result includes the property that the
@@ -71,17 +55,6 @@ struct Buildable<F, S> {
 impl<M: Checkable, F: Fn() -> Claimed<M>, S: Shows<M> + Copy> AnyModel for Buildable<F, S> {
     fn run(&self, request: &Request<'_>) -> Report {
         run_model(request, (self.build)(), RunReport::of)
-    }
-
-    fn occur_together(&self, signs: &[Sign], states_max: usize) -> Option<bool> {
-        let model = (self.build)().model;
-        occur_together(&model, signs.len(), states_max, &mut |_, action, _| {
-            let action = model.format_action(action);
-            Some(Sign::bits(
-                signs,
-                |sign| matches!(sign, Sign::Text(text) if action.contains(text)),
-            ))
-        })
     }
 
     fn exhibit(&self, _: Option<&MutantSummary>) -> Exhibit {

@@ -5,9 +5,6 @@ use std::fmt;
 use clap::{ArgMatches, Command};
 use serde_json::Value;
 
-use super::check::AnyModel;
-use super::features::Features;
-use super::fixed::FixedInstance;
 use super::instances::DEFAULT;
 use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
 use crate::reports::opened::Opened;
@@ -15,28 +12,6 @@ use crate::reports::presentation::Presentation;
 use crate::reports::report::{AddedTable, MutantReport, Report};
 use crate::reports::tours::Tour;
 use crate::search::Settings;
-
-/// Describes whether and how a mutant can be checked with Stateright's `ActorModel`.
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub enum ActorMutant {
-    /// The mutant can be checked. The string holds command-line flags, which override the
-    /// parameters of the mutant's instance so that the search finds the bug.
-    Exposed(MutantSummary, String),
-    /// The mutant cannot be checked, because it needs a feature that `ActorModel` lacks. The fields
-    /// are the mutant's name and that feature, such as "a buffered disk".
-    Needs(&'static str, &'static str),
-}
-
-impl ActorMutant {
-    /// The mutant's name.
-    pub(crate) fn name(&self) -> &'static str {
-        match self {
-            Self::Exposed(summary, _) => summary.mutant,
-            Self::Needs(name, _) => name,
-        }
-    }
-}
 
 /// A type-erased [`Family`](crate::entry::Family) of models.
 pub trait Entry: Sync {
@@ -49,14 +24,8 @@ pub trait Entry: Sync {
     /// See [`Family::presentation`](crate::entry::Family::presentation).
     fn presentation(&self) -> Presentation;
 
-    /// Lists the named instances. The generated ones come last.
+    /// Lists the named instances.
     fn instances(&self) -> Vec<InstanceSummary>;
-
-    /// See [`Family::fixed_instances`](crate::entry::Family::fixed_instances).
-    #[doc(hidden)]
-    fn fixed_instances(&self) -> Vec<FixedInstance> {
-        Vec::new()
-    }
 
     /// The mutants.
     fn mutants(&self) -> Vec<MutantSummary> {
@@ -66,25 +35,6 @@ pub trait Entry: Sync {
     /// The Explorer's guided tours: sequences of runs with commentary.
     fn tours(&self) -> Vec<Tour> {
         Vec::new()
-    }
-
-    /// See [`Family::FEATURES`](crate::entry::Family::FEATURES).
-    #[doc(hidden)]
-    fn features(&self) -> Option<&'static dyn Features> {
-        None
-    }
-
-    /// Builds the default instance's model with `_flags`, which are in command-line syntax.
-    ///
-    /// # Errors
-    ///
-    /// If the flags are invalid. The default implementation always fails.
-    #[doc(hidden)]
-    fn model_with(&self, _flags: &str) -> Result<Box<dyn AnyModel>, UsageError> {
-        Err(UsageError(format!(
-            "{} takes no flags as text",
-            self.name()
-        )))
     }
 
     /// See [`Family::liveness_assumptions`](crate::entry::Family::liveness_assumptions).
@@ -134,12 +84,6 @@ pub trait Entry: Sync {
         self.check_mutant_in(&find_mutant(self, name)?, "", settings)
     }
 
-    /// See [`Family::actor_mutants`](crate::entry::Family::actor_mutants).
-    #[doc(hidden)]
-    fn actor_mutants(&self) -> Vec<ActorMutant> {
-        Vec::new()
-    }
-
     /// Searches for a run in which the mutant violates the property named in `mutant.breaks`. The
     /// search uses the instance named in `mutant.instance`. To override that instance's parameters,
     /// pass `flags` such as `--crashes 1`.
@@ -175,7 +119,7 @@ pub fn no_flags(entry: &dyn Entry) -> ArgMatches {
         .get_matches_from([entry.name()])
 }
 
-/// A model's flags, parsed from text such as `--crashes 1 --disk buffered`.
+/// A model's flags, parsed from text such as `--crashes 1 --timers accurate`.
 ///
 /// # Errors
 ///

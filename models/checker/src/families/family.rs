@@ -1,23 +1,20 @@
 //! Defines `Family`, a set of models that differ only in parameters such as the number of servers.
 
 use clap::{ArgMatches, Args, Command};
-use itertools::Itertools;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::assumptions::{FlagList, conflict};
+use super::assumptions::conflict;
 use super::check::AnyModel;
-use super::entry::{ActorMutant, Entry, Subject, find_mutant, parsed_flags};
-use super::features::{Check, Features};
-use super::fixed::FixedInstance;
-use super::instances::{DEFAULT, Instance, instance, json, named, parameter_flags, with_flags};
+use super::entry::{Entry, Subject, find_mutant, parsed_flags};
+use super::instances::{Instance, instance, json, named, parameter_flags, with_flags};
 use crate::reports::listed::About;
 use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
 use crate::reports::opened::Opened;
 use crate::reports::presentation::Presentation;
 use crate::reports::report::{AddedTable, MutantReport, Report};
 use crate::reports::tours::{Tour, read_tours};
-use crate::search::{Engine, Search, Settings};
+use crate::search::{Search, Settings};
 
 /// A family of models that differ in their parameters. Every `Family` implements [`Entry`].
 pub trait Family: Sync {
@@ -34,13 +31,6 @@ pub trait Family: Sync {
     /// The named instances. If the user names no instance, command-line flags apply to the instance
     /// called `default`. Without a `default` instance, the flags apply to the first in the list.
     fn instances() -> Vec<Instance<Self::Parameters>>;
-
-    /// Further instances that are built from separate models, and so ignore the family's parameters.
-    /// `explore --stateright` opens the first by default.
-    #[doc(hidden)]
-    fn fixed_instances() -> Vec<FixedInstance> {
-        Vec::new()
-    }
 
     /// Rejects invalid parameters.
     ///
@@ -85,19 +75,8 @@ pub trait Family: Sync {
         unreachable!("{} lists no mutant {mutant}", Self::NAME)
     }
 
-    /// Says how to check each mutant with Stateright's `ActorModel`. The command
-    /// `mutants --framework actor-model` uses this list.
-    #[doc(hidden)]
-    fn actor_mutants() -> Vec<ActorMutant> {
-        Vec::new()
-    }
-
     /// Guided tours through runs of the model, in the format of [`read_tours`].
     const TOURS: &'static str = "";
-
-    /// The model's optional features and its faults, from which further instances are generated.
-    /// `quorate_models::features::FeatureFiles` reads them from text, and documents the syntax.
-    const FEATURES: Option<&'static dyn Features> = None;
 
     /// Additional tables for the report, such as the cost of a decision or a comparison with other
     /// protocols. `checked` has the reports of the default instances. `settings` apply to any
@@ -120,16 +99,13 @@ pub trait Family: Sync {
 struct ChosenInstance<P> {
     instance: Instance<P>,
     parameters: P,
-    /// Replaces the usual check, if the instance is generated.
-    check: Option<Check>,
 }
 
 fn choose<F: Family>(
-    family: &F,
     name: &str,
     flags: &ArgMatches,
 ) -> Result<ChosenInstance<F::Parameters>, UsageError> {
-    let chosen = choose_unvalidated(family, name, flags)?;
+    let chosen = choose_unvalidated::<F>(name, flags)?;
     F::validate(&chosen.parameters).map_err(UsageError)?;
     Ok(chosen)
 }
@@ -141,29 +117,21 @@ fn choose_for_user<F: Family>(
     name: &str,
     flags: &ArgMatches,
 ) -> Result<ChosenInstance<F::Parameters>, UsageError> {
-    let chosen = choose_unvalidated(family, name, flags)?;
+    let chosen = choose_unvalidated::<F>(name, flags)?;
     let instance = (chosen.instance.name, json(&chosen.parameters));
     F::validate(&chosen.parameters).map_err(|why| conflict(family, instance, flags, why))?;
     Ok(chosen)
 }
 
 fn choose_unvalidated<F: Family>(
-    family: &F,
     name: &str,
     flags: &ArgMatches,
 ) -> Result<ChosenInstance<F::Parameters>, UsageError> {
-    let (instance, check) = match instance(F::NAME, name, F::instances()) {
-        Ok(written) => (written, None),
-        Err(unknown) => {
-            let (instance, check) = generated(family, name)?.ok_or(unknown)?;
-            (instance, Some(check))
-        }
-    };
+    let instance = instance(F::NAME, name, F::instances())?;
     let parameters = with_flags(instance.parameters.clone(), flags)?;
     Ok(ChosenInstance {
         instance,
         parameters,
-        check,
     })
 }
 
@@ -184,68 +152,6 @@ impl<P: Serialize> ChosenInstance<P> {
             (wanted, _) => wanted,
         }
     }
-}
-
-/// Turns on symmetry reduction if the user has changed the instance's parameters and the model
-/// supports `Search::Subsumption`. An explicit symmetry flag takes precedence.
-///
-/// No liveness property is lost. If a model has liveness properties and supports subsumption, it
-/// assumes partial synchrony, under which liveness can be checked with symmetry reduction.
-fn add_symmetry<F: Family>(
-    family: &F,
-    chosen: &mut ChosenInstance<F::Parameters>,
-    flags: &ArgMatches,
-    settings: &Settings<'_>,
-) {
-    let symmetry = F::FEATURES.map_or_else(Vec::new, Features::symmetry_flags);
-    let command = family.flags(Command::new(F::NAME));
-    let is_given = |(flag, _): &(&str, _)| {
-        let mut arguments = command.get_arguments();
-        let argument = arguments.find(|argument| argument.get_long() == flag.strip_prefix("--"));
-        argument.is_none_or(|argument| flags.contains_id(argument.get_id().as_str()))
-    };
-    if symmetry.is_empty()
-        || !chosen.is_changed()
-        || symmetry.iter().any(is_given)
-        || !F::model(&chosen.parameters).allows_subsumption(settings)
-    {
-        return;
-    }
-    let symmetry = symmetry
-        .iter()
-        .map(|(flag, value)| format!("{flag} {value}"))
-        .join(" ");
-    let symmetric = parsed_flags(family, &symmetry)
-        .and_then(|symmetry| with_flags(chosen.parameters.clone(), &symmetry));
-    if let Some(parameters) = symmetric.ok().filter(|it| F::validate(it).is_ok()) {
-        chosen.parameters = parameters;
-    }
-}
-
-fn default_with<F: Family>(family: &F, flags: &str) -> Result<F::Parameters, UsageError> {
-    Ok(choose(family, DEFAULT, &parsed_flags(family, flags)?)?.parameters)
-}
-
-type Generated<P> = (Instance<P>, Check);
-
-fn generated<F: Family>(
-    family: &F,
-    name: &str,
-) -> Result<Option<Generated<F::Parameters>>, UsageError> {
-    let Some(features) = F::FEATURES else {
-        return Ok(None);
-    };
-    let mut parse = |flags: &str| Ok(json(&default_with(family, flags)?));
-    let Some((found, check)) = features.instance(name, &mut parse)? else {
-        return Ok(None);
-    };
-    let parameters = default_with(family, &found.flags)?;
-    let instance = Instance {
-        flags: found.flags,
-        search: found.search,
-        ..Instance::new(found.name, found.summary, parameters)
-    };
-    Ok(Some((instance, check)))
 }
 
 fn instance_and_mutant<'a>(
@@ -275,27 +181,8 @@ impl<F: Family> Entry for F {
     }
 
     fn instances(&self) -> Vec<InstanceSummary> {
-        let written = F::instances();
-        let mut instances: Vec<_> = written.iter().map(|it| it.summary(F::NAME)).collect();
-        instances.extend(F::fixed_instances().into_iter().map(|it| it.listed));
-        let Some(features) = F::FEATURES else {
-            return instances;
-        };
-        let default = instance(F::NAME, DEFAULT, written);
-        // Building a parser costs much more than using it, so all instances share one.
-        let mut parser = self.flags(Command::new(F::NAME).no_binary_name(true));
-        instances.extend(features.instances(F::NAME, &mut |flags| {
-            let flags = parser.try_get_matches_from_mut(flags.split_whitespace());
-            let flags = flags.map_err(|error| UsageError(error.to_string()))?;
-            let parameters = with_flags(default.clone()?.parameters, &flags)?;
-            F::validate(&parameters).map_err(UsageError)?;
-            Ok(json(&parameters))
-        }));
-        instances
-    }
-
-    fn fixed_instances(&self) -> Vec<FixedInstance> {
-        F::fixed_instances()
+        let instances = F::instances();
+        instances.iter().map(|it| it.summary(F::NAME)).collect()
     }
 
     fn mutants(&self) -> Vec<MutantSummary> {
@@ -306,16 +193,8 @@ impl<F: Family> Entry for F {
         read_tours(F::TOURS)
     }
 
-    fn features(&self) -> Option<&'static dyn Features> {
-        F::FEATURES
-    }
-
-    fn model_with(&self, flags: &str) -> Result<Box<dyn AnyModel>, UsageError> {
-        Ok(F::model(&default_with(self, flags)?))
-    }
-
     fn liveness_assumptions(&self, instance: &str, flags: &ArgMatches) -> Vec<String> {
-        let chosen = choose_unvalidated(self, instance, flags);
+        let chosen = choose_unvalidated::<F>(instance, flags);
         chosen.map_or(Vec::new(), |it| F::liveness_assumptions(&it.parameters))
     }
 
@@ -329,22 +208,11 @@ impl<F: Family> Entry for F {
         flags: &ArgMatches,
         settings: &Settings<'_>,
     ) -> Result<Report, UsageError> {
-        if let Some(fixed) = fixed_named(self, instance, flags)? {
-            return Ok(fixed.check(settings, &F::presentation()));
-        }
-        let mut chosen = choose_for_user(self, instance, flags)?;
+        let chosen = choose_for_user(self, instance, flags)?;
         let mut settings = settings.clone();
-        let is_automatic = settings.search == Search::Automatic;
         settings.search = chosen.search(settings.search);
-        if is_automatic && settings.engine == Engine::Quorate && settings.walks.is_none() {
-            add_symmetry(self, &mut chosen, flags, &settings);
-        }
         let named = named(F::NAME, &chosen.instance, &chosen.parameters);
-        let model = F::model(&chosen.parameters);
-        let mut report = match chosen.check {
-            None => model.check_instance(named, &settings),
-            Some(check) => check(&*model, named, &settings),
-        };
+        let mut report = F::model(&chosen.parameters).check_instance(named, &settings);
         report.present(&F::presentation());
         Ok(report)
     }
@@ -357,10 +225,6 @@ impl<F: Family> Entry for F {
         F::TABULATES_REFUTED
     }
 
-    fn actor_mutants(&self) -> Vec<ActorMutant> {
-        F::actor_mutants()
-    }
-
     fn check_mutant_in(
         &self,
         moved: &MutantSummary,
@@ -368,7 +232,7 @@ impl<F: Family> Entry for F {
         settings: &Settings<'_>,
     ) -> Result<MutantReport, UsageError> {
         let name = find_mutant(self, moved.mutant)?.mutant;
-        let chosen = choose(self, moved.instance, &parsed_flags(self, flags)?)?;
+        let chosen = choose::<F>(moved.instance, &parsed_flags(self, flags)?)?;
         let mut settings = settings.clone();
         settings.search = chosen.search(settings.search);
         let mut report = F::mutant(&chosen.parameters, name)?.check_mutant(moved, &settings);
@@ -378,18 +242,14 @@ impl<F: Family> Entry for F {
 
     fn parameters(&self, subject: Subject<'_>, flags: &ArgMatches) -> Option<Value> {
         let (name, _) = instance_and_mutant(self, subject).ok()?;
-        Some(json(&choose(self, name, flags).ok()?.parameters))
+        Some(json(&choose::<F>(name, flags).ok()?.parameters))
     }
 
     fn open(&self, subject: Subject<'_>, flags: &ArgMatches) -> Result<Opened, UsageError> {
         let (name, mutant) = instance_and_mutant(self, subject)?;
-        if let Some(fixed) = fixed_named(self, name, flags)? {
-            return fixed.open(mutant.is_some(), F::presentation());
-        }
         let ChosenInstance {
             instance,
             parameters,
-            ..
         } = choose_for_user(self, name, flags)?;
         let model = match &mutant {
             None => F::model(&parameters),
@@ -404,19 +264,5 @@ impl<F: Family> Entry for F {
             mutant,
         };
         Ok(Opened { about, exhibit })
-    }
-}
-
-fn fixed_named(
-    entry: &dyn Entry,
-    name: &str,
-    flags: &ArgMatches,
-) -> Result<Option<FixedInstance>, UsageError> {
-    let mut fixed = entry.fixed_instances().into_iter();
-    match fixed.find(|it| it.listed.instance == name) {
-        Some(fixed) if !FlagList::given(entry, flags).0.is_empty() => {
-            Err(fixed.refusal("parameters"))
-        }
-        fixed => Ok(fixed),
     }
 }

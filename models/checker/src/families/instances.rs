@@ -21,7 +21,7 @@ pub struct Instance<P> {
     pub flags: String,
     /// Whether this instance is checked when the user names no instance.
     pub by_default: bool,
-    /// Whether the catalogue's `--deep` checks this instance in addition to the default ones.
+    /// Whether `--deep` checks this instance in addition to the default ones.
     pub is_deep: bool,
     /// The search that the instance uses unless the user chooses one. `None` is the full search.
     pub search: Option<Search>,
@@ -55,7 +55,6 @@ impl<P: Serialize> Instance<P> {
             flags: self.flags.clone(),
             by_default: self.by_default,
             is_deep: self.is_deep,
-            is_generated: false,
             parameters: json(&self.parameters),
         }
     }
@@ -82,8 +81,8 @@ fn with_optional_true(flag: Arg) -> Arg {
 /// * An instance begins with a line `NAME: PURPOSE`.
 /// * The indented lines below it hold flags that override the default parameters.
 /// * An instance with `*` after its name is checked only on request.
-/// * A name may be followed by markers in parentheses, as in `large* (deep, merging)`. `deep` sets
-///   [`Instance::is_deep`], and `subsumption` or `merging` sets [`Instance::search`].
+/// * A name may be followed by markers in parentheses, as in `large* (deep, subsumption)`. `deep` sets
+///   [`Instance::is_deep`], and `subsumption` sets [`Instance::search`].
 /// * A line that begins with `#` is a comment.
 ///
 /// ```text
@@ -98,6 +97,21 @@ fn with_optional_true(flag: Arg) -> Arg {
 ///
 /// If a line is malformed.
 pub fn read_instances<P: Args + Clone + Default>(text: &'static str) -> Vec<Instance<P>> {
+    let mut instances = read_headings::<P>(text);
+    let mut parser = parameter_flags::<P>(Command::new("instance").no_binary_name(true));
+    for instance in &mut instances {
+        let flags = instance.flags.split_whitespace();
+        let matches = parser.try_get_matches_from_mut(flags);
+        let updated =
+            matches.and_then(|matches| instance.parameters.update_from_arg_matches(&matches));
+        updated.unwrap_or_else(|error| panic!("instance {}: {error}", instance.name));
+    }
+    instances
+}
+
+/// Like [`read_instances`], but leaves the flags as text, and the parameters at their defaults.
+#[doc(hidden)]
+pub fn read_headings<P: Default>(text: &'static str) -> Vec<Instance<P>> {
     let mut instances: Vec<Instance<P>> = Vec::new();
     let is_content = |line: &&str| !line.starts_with('#') && !line.trim().is_empty();
     for line in text.lines().filter(is_content) {
@@ -108,14 +122,6 @@ pub fn read_instances<P: Args + Clone + Default>(text: &'static str) -> Vec<Inst
             continue;
         }
         instances.push(of_heading(line));
-    }
-    let mut parser = parameter_flags::<P>(Command::new("instance").no_binary_name(true));
-    for instance in &mut instances {
-        let flags = instance.flags.split_whitespace();
-        let matches = parser.try_get_matches_from_mut(flags);
-        let updated =
-            matches.and_then(|matches| instance.parameters.update_from_arg_matches(&matches));
-        updated.unwrap_or_else(|error| panic!("instance {}: {error}", instance.name));
     }
     instances
 }
@@ -131,8 +137,7 @@ fn of_heading<P: Default>(line: &'static str) -> Instance<P> {
         match marker {
             "deep" => instance.is_deep = true,
             "subsumption" => instance.search = Some(Search::Subsumption),
-            "merging" => instance.search = Some(Search::Merging),
-            _ => panic!("instance {name}: '{marker}' is not deep, subsumption or merging"),
+            _ => panic!("instance {name}: '{marker}' is neither deep nor subsumption"),
         }
     }
     instance

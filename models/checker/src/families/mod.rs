@@ -4,10 +4,8 @@ pub(crate) mod assumptions;
 pub mod check;
 pub(crate) mod entry;
 pub(crate) mod family;
-pub mod features;
-pub(crate) mod fixed;
 pub mod instances;
-pub mod request;
+pub(crate) mod request;
 pub(crate) mod sections;
 #[doc(hidden)]
 pub mod selection;

@@ -1,6 +1,4 @@
 //! Provides [`run`], the entry point for every search or random walk of an instance or a mutant.
-//!
-//! This module is public for `quorate-system`, and may change in any release.
 
 use std::fmt::Debug;
 use std::hash::Hash;

@@ -7,10 +7,8 @@ use crate::reports::listed::InstanceSummary;
 pub struct Sections {
     /// The most important instances, in the order in which the model's `Presentation` lists them.
     pub headline: Vec<InstanceSummary>,
-    /// The remaining instances that the model declares explicitly.
+    /// The remaining instances.
     pub other: Vec<InstanceSummary>,
-    /// The instances that are generated from combinations of features and faults.
-    pub generated: Vec<InstanceSummary>,
 }
 
 impl Sections {
@@ -18,14 +16,12 @@ impl Sections {
     pub fn of(entry: &dyn Entry, instances: Vec<InstanceSummary>) -> Self {
         let names = entry.presentation().headline_instances;
         let rank = |it: &InstanceSummary| names.iter().position(|name| *name == it.instance);
-        let (mut headline, rest): (Vec<_>, Vec<_>) =
+        let (mut headline, other): (Vec<_>, Vec<_>) =
             instances.into_iter().partition(|it| rank(it).is_some());
         headline.sort_by_key(rank);
-        let (generated, other) = rest.into_iter().partition(|it| it.is_generated);
         Self {
             headline,
             other,
-            generated,
         }
     }
 }

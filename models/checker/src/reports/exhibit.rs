@@ -109,7 +109,6 @@ pub(crate) trait Typed: Send + Sync {
     fn scene(&self, state: &ErasedState) -> Option<Scene>;
     fn intervention(&self, action: &ErasedAction) -> Option<Intervention>;
     fn is_disruptive(&self, state: &ErasedState, action: &ErasedAction) -> bool;
-    fn limit(&self, state: &ErasedState) -> Option<&'static str>;
     fn is_overdue(&self, state: &ErasedState, property: &str) -> bool;
     fn scope(&self, state: &ErasedState, property: &str) -> Scope;
     fn exceeds_bounds(&self, state: &ErasedState, action: &ErasedAction) -> bool;
@@ -165,10 +164,6 @@ impl<M: Checkable, S: Shows<M>> Typed for TypedModel<M, S> {
     fn is_disruptive(&self, state: &ErasedState, action: &ErasedAction) -> bool {
         let (state, action) = (state.revealed(), action.revealed());
         self.shows.is_disruptive(&self.model, state, action)
-    }
-
-    fn limit(&self, state: &ErasedState) -> Option<&'static str> {
-        self.shows.limit(&self.model, state.revealed())
     }
 
     fn is_overdue(&self, state: &ErasedState, property: &str) -> bool {
@@ -236,35 +231,16 @@ impl Found {
 impl Exhibit {
     /// Wraps a model and its properties. `shows` renders its states and actions.
     pub fn new<M: Checkable>(claimed: Claimed<M>, shows: impl Shows<M>) -> Self {
-        Self::with_search(claimed, shows, |model, properties, fairness, settings| {
-            Found::of(
-                model,
-                &explore_model((model, properties, fairness), None, settings),
-            )
-        })
-    }
-
-    /// Like [`Exhibit::new`], but the caller supplies the search.
-    #[doc(hidden)]
-    pub fn with_search<M: Checkable>(
-        claimed: Claimed<M>,
-        shows: impl Shows<M>,
-        search: impl Fn(&M, &[Property<M>], &[Fairness<M>], &Settings<'_>) -> Found
-        + Send
-        + Sync
-        + 'static,
-    ) -> Self {
+        let search = |model: &M, properties: &[_], fairness: &[_], watched: Watched<'_>| {
+            let parts = (model, properties, fairness);
+            Found::of(model, &explore_model(parts, None, watched.settings))
+        };
         let model = Arc::new(claimed.model);
-        Self::of_shared(
-            model,
-            claimed.properties,
-            claimed.fairness,
-            shows,
-            move |model, properties, fairness, it| search(model, properties, fairness, it.settings),
-        )
+        Self::of_shared(model, claimed.properties, claimed.fairness, shows, search)
     }
 
-    /// Like [`Exhibit::with_search`], for a model that is shared through an `Arc`.
+    /// Like [`Exhibit::new`], for a model that is shared through an `Arc`. The caller supplies the
+    /// search.
     pub(crate) fn of_shared<M: Checkable>(
         model: Arc<M>,
         properties: Vec<Property<M>>,
@@ -294,7 +270,9 @@ impl Exhibit {
     }
 
     /// Takes the titles of the properties and the fairness assumptions from `presentation`.
-    pub(crate) fn presented(self, presentation: Presentation) -> Self {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn presented(self, presentation: Presentation) -> Self {
         Self {
             presentation,
             ..self

@@ -1,6 +1,6 @@
 //! Finds the parts of a counterexample's states that explain the violation.
 //!
-//! This module is public for `quorate-system`, and may change in any release.
+//! This module is public for `quorate-actors`, and may change in any release.
 
 use itertools::Itertools;
 use stateright::Model;

@@ -20,9 +20,6 @@ pub struct InstanceSummary {
     /// See [`Instance::is_deep`](crate::instances::Instance::is_deep).
     #[serde(skip)]
     pub is_deep: bool,
-    /// Whether the instance is generated from the model's features.
-    #[serde(skip)]
-    pub is_generated: bool,
     /// The instance's parameters.
     pub parameters: serde_json::Value,
 }

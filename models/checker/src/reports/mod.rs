@@ -15,7 +15,6 @@ pub mod report;
 mod run;
 pub(crate) mod samples;
 pub mod sequence;
-pub mod settled;
 pub mod shown;
 pub(crate) mod shown_run;
 pub mod svg;

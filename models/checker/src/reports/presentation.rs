@@ -3,8 +3,6 @@
 use itertools::Itertools;
 use serde_json::Value;
 
-pub use super::listed::About;
-
 /// The texts with which the command line and the Explorer present a model.
 ///
 /// Each property has a *name*, a stable identifier that scripts can rely on. A property may also
@@ -54,39 +52,12 @@ pub struct Presentation {
     /// Like `bounds`, but describes only the main bounds, for the summary. The slice always has one
     /// element: the parameters of one instance.
     pub largest_bounds: Option<fn(&[&Value]) -> String>,
-    /// The instance that `explore --stateright` opens if none is named.
-    pub actor_instance: Option<&'static str>,
     /// The instances that `list`, `--help` and the Explorer show first.
     pub headline_instances: Vec<&'static str>,
     /// Groups the parameters in `--help` and in the Explorer. The main group comes first. Each
     /// group is a heading and a space-separated list of flag names without leading dashes. A flag
     /// belongs to the first group that lists it. Unknown flags are ignored.
     pub parameter_groups: Vec<(&'static str, &'static str)>,
-    /// Enables *free play*, the Explorer mode in which a run can go beyond the model's bounds. The
-    /// function receives the instance or mutant that the user opened, and its parameters. It
-    /// returns the flags that relax the bounds. With `None`, the Explorer offers only bounded
-    /// instances.
-    pub free_play: Option<fn(&About, &Value) -> FreePlay>,
-    /// The instance to open when the user starts free play from the Explorer's front page (see
-    /// `free_play`). `None` means the default instance.
-    pub free_play_instance: Option<&'static str>,
-}
-
-/// The flags for *free play*, the Explorer mode in which a run can go beyond an instance's bounds.
-/// Every flag needs a value, as in `--terms 1000`. If a flag is repeated, the last value wins.
-///
-/// When a run gets long, free play passes only a part of the run to the model's code for drawing
-/// diagrams. That code must therefore accept a run that starts in a non-initial state.
-#[derive(Clone, Debug, Default)]
-#[non_exhaustive]
-pub struct FreePlay {
-    /// The flags that relax the model's bounds, such as `--terms 1000`. They override the user's
-    /// flags.
-    pub fixed: String,
-    /// Further flags for the model, which apply unless the user gives other values.
-    pub defaults: String,
-    /// Text that tells the user which limits still apply.
-    pub limits: String,
 }
 
 impl Default for Presentation {
@@ -100,11 +71,8 @@ impl Default for Presentation {
             shared: None,
             bounds: all_parameters,
             largest_bounds: None,
-            actor_instance: None,
             headline_instances: Vec::new(),
             parameter_groups: Vec::new(),
-            free_play: None,
-            free_play_instance: None,
         }
     }
 }

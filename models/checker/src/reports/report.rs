@@ -17,7 +17,6 @@ use super::presentation::Presentation;
 #[doc(hidden)]
 pub use super::run::LINK_IS_FULL;
 pub use super::run::{RunReport, StepReport};
-pub use super::settled::Settled;
 pub use super::times::WorstCase;
 use crate::properties::{Answer, End, Exploration, Panic, Parts, Run, Strength, Verdict};
 use crate::search::actors::Walked;
@@ -99,10 +98,6 @@ pub struct Report {
     /// them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub unchecked: Vec<&'static str>,
-    /// The liveness properties that hold under partial synchrony, regardless of the state in which
-    /// the system stabilises.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub settled: Vec<Settled>,
     /// The worst-case time to reach each liveness goal, computed from the timers' durations.
     pub worst_cases: Vec<WorstCase>,
     /// The user can restrict an actor model, for example by bounding its states. These notes say
@@ -147,9 +142,6 @@ pub struct Report {
     #[serde(skip)]
     steps: Option<usize>,
 }
-
-/// Another name for [`Report`].
-pub type CheckReport = Report;
 
 fn with_liveness_checked<S: Serializer>(all: &[PropertyReport], to: S) -> Result<S::Ok, S::Error> {
     let mut fields = to.serialize_map(Some(2))?;
@@ -530,9 +522,14 @@ impl Report {
     /// parameters.
     #[doc(hidden)]
     pub fn arguments(&self) -> Vec<String> {
-        // `self.instance` is the instance's name, followed by `name=value` for each override.
-        let mut words = self.instance.split(' ');
-        let instance = words.next().unwrap_or_default();
+        // `self.instance` is the instance's name, followed by the user's flags or by `name=value`
+        // for each override.
+        let (instance, changes) = self.instance.split_once(' ').unwrap_or((&self.instance, ""));
+        let named = [self.model, "--instance", instance].map(str::to_owned);
+        let words = changes.split(' ');
+        if changes.starts_with("--") {
+            return named.into_iter().chain(words.map(str::to_owned)).collect();
+        }
         let changed = words.filter_map(|word| Some(word.split_once('=')?.0));
         let flags = changed.flat_map(|name| {
             let values = match &self.parameters[name] {
@@ -546,7 +543,6 @@ impl Report {
             });
             texts.flat_map(move |text| [flag.clone(), text])
         });
-        let named = [self.model, "--instance", instance].map(str::to_owned);
         named.into_iter().chain(flags).collect()
     }
 
@@ -669,16 +665,6 @@ impl Report {
             reason,
             ..PropertyReport::new(name, "reduction", self.exhausted.then_some(true))
         });
-    }
-
-    /// Records that a liveness property holds under partial synchrony, regardless of the state in
-    /// which the system stabilises.
-    pub fn note_settled(&mut self, settled: Settled) {
-        let mut verdicts = self.properties.iter_mut();
-        if let Some(verdict) = verdicts.find(|it| it.name == settled.property) {
-            verdict.reason = settled.reason();
-            self.settled.push(settled);
-        }
     }
 
     /// Changes the stop reason to `Stop::States` if the state limit was exceeded. The search itself

@@ -6,9 +6,9 @@
 //! | computing successors in any model | `model_stepper`, which uses `identities` and `recomputed` |
 //! | the searches of an `ActorModel` | `actors` |
 //! | liveness | `liveness`, which uses `components` and `graph` |
-//! | liveness under partial synchrony (`ActorModel` and `System`) | `synchronous` |
-//! | reductions | `quotient`, `subsumption` |
-//! | random walks | `simulate`, `together` |
+//! | liveness under partial synchrony | `synchronous` |
+//! | reductions | `quotient` |
+//! | random walks | `simulate` |
 //! | Stateright's searches | `stateright_engine`, which uses `as_stateright` and `erased` |
 
 pub mod actors;
@@ -30,6 +30,7 @@ pub mod memory_limit;
 pub mod model_stepper;
 pub mod monitor;
 pub mod panics;
+pub mod parallel;
 pub mod quotient;
 mod recomputed;
 mod segmented;
@@ -38,9 +39,7 @@ pub mod short;
 pub mod simulate;
 pub mod stateright_engine;
 pub mod stepper;
-pub mod subsumption;
 pub mod synchronous;
-pub mod together;
 mod visited;
 
-pub use settings::{Engine, FingerprintBits, Options, Search, Settings, Walks};
+pub use settings::{Engine, FingerprintBits, Search, Settings, Walks};

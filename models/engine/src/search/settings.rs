@@ -49,9 +49,6 @@ pub struct Settings<'a> {
     pub interrupt: Option<&'a AtomicBool>,
     /// The width of a state's fingerprint.
     pub fingerprint_bits: FingerprintBits,
-    /// If true (the default), a property that declares which parts of a state it reads is evaluated
-    /// only once for each distinct value of those parts. If false, it is evaluated on every state.
-    pub caches_properties: bool,
     /// Whether a property can pass although `Model::within_boundary` has excluded some states from
     /// the search.
     ///
@@ -131,9 +128,6 @@ pub struct Settings<'a> {
     pub phases: Option<&'a (dyn Fn(&str) + Sync)>,
 }
 
-/// Another name for [`Settings`].
-pub type Options<'a> = Settings<'a>;
-
 type Violations<'a> = &'a (dyn Fn(&'static str, bool) + Sync);
 type Finishes<'a> = &'a (dyn Fn(&BTreeSet<&'static str>) -> bool + Sync);
 
@@ -154,7 +148,6 @@ impl Default for Settings<'_> {
             time_max: None,
             interrupt: None,
             fingerprint_bits: FingerprintBits::default(),
-            caches_properties: true,
             decides_within_boundary: false,
             progress: None,
             confirms_liveness: false,
@@ -291,9 +284,6 @@ pub enum Search {
     Full,
     /// Skip a state if another differs from it only by having more messages.
     Subsumption,
-    /// Like subsumption, but also merge states that differ only in their messages. An exact search
-    /// confirms each violation.
-    Merging,
 }
 
 /// The width of a state's fingerprint. The search treats states with equal fingerprints as equal.

@@ -18,8 +18,7 @@ use crate::reports::listed::UsageError;
 use crate::reports::report::{AddedTable, Outcome, Report};
 use crate::search::Settings;
 
-/// The results of a `check` command. Its methods print the parts of the output, so that the
-/// catalogue can put its own between them.
+/// The results of a `check` command.
 pub struct Checks<'a> {
     session: &'a Session<'a>,
     plan: &'a Plan<'a>,

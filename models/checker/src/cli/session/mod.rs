@@ -18,9 +18,6 @@ mod mutants;
 mod searches;
 mod simulate;
 
-pub use check::Checks;
-pub use simulate::outcome_of_walks;
-
 /// One invocation of the program: its arguments, and the settings that follow from them.
 pub struct Session<'a> {
     pub line: &'a CommandLine,
@@ -74,7 +71,7 @@ impl<'a> Session<'a> {
             program,
             format: arguments::format(&matches),
             settings: arguments::settings(&matches),
-            searches_alone: is_given("memory") || is_given("time"),
+            searches_alone: is_given("memory") || is_given("time") || arguments::is_deep(&matches),
             is_verbose: matches.get_flag("verbose"),
             matches,
         }

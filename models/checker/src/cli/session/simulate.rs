@@ -70,7 +70,7 @@ impl Session<'_> {
                 match self.format {
                     Format::Json => json(&report),
                     Format::Table => {
-                        printer.mutant(&report, None);
+                        printer.mutant(&report);
                         output::print_seeds(report.seeds, report.found);
                     }
                 }

@@ -1,6 +1,6 @@
 //! The contents of a sequence diagram, which [`Sequence::draw`] turns into SVG.
 //!
-//! This module is public for `quorate-system`, and may change in any release.
+//! This module is public for `quorate-actors`, and may change in any release.
 
 #![allow(missing_docs)]
 
@@ -8,7 +8,6 @@ mod drawing;
 mod style;
 mod title;
 
-pub(crate) use style::style;
 pub use title::with_title;
 
 /// The contents of a diagram. A *lane* is a process's lifeline, and a *beat* is a row of events.

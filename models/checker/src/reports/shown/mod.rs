@@ -56,13 +56,6 @@ pub trait Shows<M: Model<State: Debug, Action: Debug>>: Send + Sync + 'static {
         false
     }
 
-    /// If the state has reached a bound of the model, returns a sentence for the user, such as "The
-    /// clients have no new operation left." The Explorer shows this sentence in *free play*, the
-    /// mode that removes most bounds but not all.
-    fn limit(&self, _model: &M, _state: &M::State) -> Option<&'static str> {
-        None
-    }
-
     /// Whether the deadline of the named property has been missed in the given state.
     #[doc(hidden)]
     fn is_overdue(&self, _model: &M, _state: &M::State, _property: &str) -> bool {

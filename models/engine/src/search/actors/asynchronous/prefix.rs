@@ -18,7 +18,7 @@ use crate::search::actors::ids::{Cache, at, locals};
 use crate::search::actors::model::Mark;
 use crate::search::actors::plan::Plan;
 use crate::search::monitor::Monitor;
-use crate::search::subsumption::Number;
+use crate::search::actors::asynchronous::subsumption::Number;
 use crate::search::synchronous::{Mask, each};
 
 /// A search that merges evaluates the boundary for this many tuples, and then for one in

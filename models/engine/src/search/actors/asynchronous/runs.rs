@@ -10,7 +10,7 @@ use crate::search::actors::ids::network::{HISTORY, LOCALS};
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Event, Input, Part, Tuple, locals};
 use crate::search::actors::verdicts::findings::{Script, Stabilised};
-use crate::search::subsumption::{NO_PARENT, Number};
+use crate::search::actors::asynchronous::subsumption::{NO_PARENT, Number};
 
 /// Decides whether a run is still acceptable after steps were removed from it. The first slice is
 /// the final state of the shortened run. The second is the final state of the original run.

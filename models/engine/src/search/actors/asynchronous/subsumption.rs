@@ -26,7 +26,6 @@ use crate::search::actors::ids::lists::Lists;
 use crate::search::actors::ids::network::{HISTORY, LOCALS};
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Part, Permutations, Tuple, locals};
-use crate::search::subsumption::{NO_PARENT, Number};
 
 /// One in every `OLDEST_EVERY` expansions takes the oldest unexpanded state. Without this rule,
 /// infinitely many high-priority states could starve the rest, and hide a violation. The number
@@ -36,6 +35,12 @@ const OLDEST_EVERY: usize = 32;
 /// ignores priorities, and expands states in the order in which it found them. This affects only
 /// speed.
 const DEPTH_MAX: usize = 256;
+
+/// The id of a state. Ids are assigned in insertion order.
+pub type Number = u32;
+
+/// The parent of an initial state.
+pub const NO_PARENT: Number = Number::MAX;
 
 /// Identifies a combination of the actors' local states and the history variable. Symmetric
 /// combinations share an id. Ids are assigned in order of discovery.

@@ -23,7 +23,7 @@ use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Part, Tuple, locals};
 use crate::search::actors::model::scopes::Round;
 use crate::search::actors::verdicts::findings::Finding;
-use crate::search::subsumption::map_chunks;
+use crate::search::parallel::map_chunks;
 use crate::search::synchronous::{Mask, each};
 
 /// A step in one round (a term or ballot) may send a new message that belongs to an earlier round.

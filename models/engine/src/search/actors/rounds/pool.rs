@@ -13,7 +13,7 @@ use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Input, Part, locals};
 use crate::search::actors::model::scopes::Round;
 use crate::search::monitor::Monitor;
-use crate::search::subsumption::map_chunks;
+use crate::search::parallel::map_chunks;
 
 /// The number of items that a thread takes at a time. This affects only speed.
 const CHUNK: usize = 16;

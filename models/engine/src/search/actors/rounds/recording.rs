@@ -33,7 +33,7 @@ use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, IdModel, Input, Part, Record};
 use crate::search::actors::model::scopes::Round;
 use crate::search::monitor::Monitor;
-use crate::search::subsumption::map_chunks;
+use crate::search::parallel::map_chunks;
 
 /// The number of (effect, history) pairs that can be checked in a few seconds. If the search ended
 /// early and there are more pairs than this, the check is skipped. Such a search proves nothing

@@ -27,7 +27,8 @@ use super::verdicts::findings::{Finding, Method, Origin, Stabilised};
 use crate::search::distinct::lock;
 use crate::search::monitor::Monitor;
 use crate::search::short::Short;
-use crate::search::subsumption::{Number, map_chunks};
+use crate::search::actors::asynchronous::subsumption::Number;
+use crate::search::parallel::map_chunks;
 use crate::search::synchronous::{Mask, Stop, each};
 
 mod configurations;

@@ -2,7 +2,7 @@
 
 use crate::search::actors::ids::Event;
 use crate::search::actors::model::span::Ticks;
-use crate::search::subsumption::Number;
+use crate::search::actors::asynchronous::subsumption::Number;
 
 pub const GROWS: &str = "After stabilisation, this run keeps reaching new states. If it ends, a \
                          higher --memory follows it further, unless it has more than 256 messages \

@@ -27,7 +27,7 @@ use crate::search::actors::rounds::results::Results;
 use crate::search::actors::rounds::round_search::{BATCH, Visit};
 use crate::search::actors::rounds::worker::{Worker, Workers};
 use crate::search::distinct::lock;
-use crate::search::subsumption::map_chunks;
+use crate::search::parallel::map_chunks;
 
 /// The search gives up if the starts, the members or the pool still grow after this many sweeps.
 /// The verdict is then undecided, and says why.

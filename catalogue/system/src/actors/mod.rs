@@ -1,3 +1,0 @@
-//! Runs protocols in Stateright's `ActorModel`.
-
-pub(crate) mod actor_system;

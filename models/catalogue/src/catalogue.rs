@@ -1,0 +1,43 @@
+//! Lists the models that the command line offers.
+
+use quorate_checker::entry::{Entry, UsageError, find};
+
+use crate::ledger::entry::LedgerEntry;
+use crate::main_protocols::{MULTI_PAXOS, PAXOS, RAFT, TWO_PHASE_COMMIT};
+use crate::registers::RegistersEntry;
+use crate::replication::protocols::{
+    LogBased, OperationBased, PrimaryBackup, QuorumRegisters, StateBased, TConnected, WriteOnce,
+};
+use crate::roster::entry::RosterEntry;
+use crate::sketches::entry::SketchesEntry;
+use crate::three_phase_commit::entry::ThreePhaseCommitEntry;
+
+/// All models. This is a `static` because a `const` would make each crate that uses the list
+/// compile the models' code again.
+pub static MODELS: &[&dyn Entry] = &[
+    &TWO_PHASE_COMMIT,
+    &PAXOS,
+    &RAFT,
+    &MULTI_PAXOS,
+    &ThreePhaseCommitEntry,
+    &RosterEntry,
+    &RegistersEntry,
+    &PrimaryBackup,
+    &TConnected,
+    &QuorumRegisters,
+    &LogBased,
+    &WriteOnce,
+    &OperationBased,
+    &StateBased,
+    &LedgerEntry,
+    &SketchesEntry,
+];
+
+/// Looks up a model by name.
+///
+/// # Errors
+///
+/// If no model has this name.
+pub fn model(name: &str) -> Result<&'static dyn Entry, UsageError> {
+    find(MODELS, name)
+}
