@@ -4,7 +4,7 @@
 //!   violation near the end.
 //! * 100,000 and 1,000,000 such operations in each format, to show that the cost is linear.
 //! * A set with 100,000 adds, half of which have an unknown outcome.
-//! * The public histories of etcd, if they are available (see `catalogue/tests/histories`).
+//! * The public histories of etcd, if they are available (see `tests/catalogue/histories`).
 //! * A history that is short enough for Stateright's tester, for comparison.
 //!
 //! The allocator counts the peak memory while a history is read and checked.
@@ -26,7 +26,6 @@ use quorate_histories::{Finding, Reading, read};
 use stateright::semantics::register::{Register as Sequential, RegisterOp, RegisterRet};
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester};
 
-#[path = "../../benches/profile.rs"]
 mod profile;
 
 #[global_allocator]
@@ -226,7 +225,7 @@ fn set(criterion: &mut Criterion) {
 fn public() -> Option<PathBuf> {
     let directory = match std::env::var_os("QUORATE_HISTORIES") {
         Some(directory) => PathBuf::from(directory),
-        None => Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/histories"),
+        None => Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/histories"),
     };
     Some(directory.join("etcd")).filter(|directory| directory.is_dir())
 }

@@ -366,7 +366,6 @@ impl TimerKind {
     pub fn campaigns(self) -> bool {
         matches!(self, Self::Campaigns { .. })
     }
-
 }
 
 /// An input to a process. Each input causes one step.

@@ -50,7 +50,7 @@ use stateright::{Checker, Model as StaterightModel};
 mod actors;
 mod gray_lamport;
 mod paxos_register;
-#[path = "../../../benches/profile.rs"]
+#[path = "../profile.rs"]
 mod profile;
 mod selection;
 

@@ -9,7 +9,7 @@ use std::process::Command;
 use quorate::mutant::{Mutated, unforced};
 use quorate::protocol::ProcessId;
 use quorate_actors::ProtocolModel;
-use quorate_checker::report::{Report, PropertyReport};
+use quorate_checker::report::{PropertyReport, Report};
 use quorate_test_support::{Text, status_and_text};
 
 #[path = "../tutorial/bin/model.rs"]

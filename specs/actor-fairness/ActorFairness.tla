@@ -1,7 +1,7 @@
 --------------------------- MODULE ActorFairness ---------------------------
 (***************************************************************************)
 (* A small ActorModel of Stateright, with the fairness that Quorate's      *)
-(* checker assumes by default. catalogue/tests/specs/actor_fairness.rs has the same  *)
+(* checker assumes by default. tests/specs/actor_fairness.rs has the same  *)
 (* model in Rust.                                                          *)
 (*                                                                         *)
 (* Actor 0 sends Data to actors 1 and 2 when its timer Send fires. Two     *)

@@ -1,5 +1,5 @@
 //! The consistency models that the atlas promises for each kind of replicated object.
-//! `catalogue/tests/catalogue/expectations.rs` checks them against the instances of the models.
+//! `tests/catalogue/instances/expectations.rs` checks them against the instances of the models.
 
 use quorate::consistency::Consistency::{self, CausalMemory, Linearizable, Regular, Sequential};
 use quorate::consistency::{Agreement, Arbitration, Guarantee};

@@ -5,9 +5,7 @@ use std::collections::VecDeque;
 use proptest::prelude::*;
 use quorate::cluster::{Cluster, Event, Weights};
 use quorate::paxos::{self, Paxos, Quorums};
-use quorate::protocol::{
-    Driver, Effect, Effects, HoldBack, Input, Outside, ProcessId, Protocol,
-};
+use quorate::protocol::{Driver, Effect, Effects, HoldBack, Input, Outside, ProcessId, Protocol};
 use serde::{Deserialize, Serialize};
 
 const ME: ProcessId = ProcessId(0);

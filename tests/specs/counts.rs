@@ -19,7 +19,7 @@ pub struct Row {
 /// If the instance has no row, or if a count is missing.
 pub fn row<S: Spec>(instance: &Instance) -> Result<Row, String> {
     let missing = |what| format!("counts.md has no {what} for {}", instance.path.display());
-    let text = fs::read_to_string(specs().join("../catalogue/tests/specs/counts.md"));
+    let text = fs::read_to_string(specs().join("../tests/specs/counts.md"));
     let text = text.map_err(|error| format!("counts.md: {error}"))?;
     let cells = cells(&text, S::NAME, &instance.name).ok_or_else(|| missing("row"))?;
     let count = |column| {

@@ -295,7 +295,7 @@ fn spec_and_model_agree<S: Spec>(instance: &Instance) -> Result<(), Failed> {
     let found = format!("both have {states} states and {transitions} transitions");
     match counts::row::<S>(instance) {
         Ok(row) if (row.states, row.transitions) == (states, transitions) => Ok(()),
-        Ok(_) => Err(format!("{found}, unlike catalogue/tests/specs/counts.md").into()),
+        Ok(_) => Err(format!("{found}, unlike tests/specs/counts.md").into()),
         Err(error) => Err(format!("{found}, but {error}").into()),
     }
 }

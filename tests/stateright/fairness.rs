@@ -1,4 +1,4 @@
-//! The default fairness of an `ActorModel`. `catalogue/tests/specs/actor_fairness.rs` compares it with TLC.
+//! The default fairness of an `ActorModel`. `tests/specs/actor_fairness.rs` compares it with TLC.
 
 use std::borrow::Cow;
 

@@ -282,13 +282,12 @@ fn a_run_that_stutters_shows_its_last_state_once_and_gets_no_advice_on_fairness(
 }
 
 #[test]
-fn the_names_of_lanes_and_the_label_of_a_partition_stay_inside_a_narrow_diagram() {
+fn the_names_of_lanes_stay_inside_a_narrow_diagram() {
     for (lanes, length) in itertools::iproduct!(1..=12, [1, 13, 60]) {
         let sequence = Sequence {
-            has_application: true,
             lanes: vec!["#".repeat(length); lanes],
             beats: vec![Beat {
-                turning_point: Some(TurningPoint::Partition("#, ".repeat(lanes))),
+                turning_point: Some(TurningPoint::Stabilisation),
                 ..Beat::default()
             }],
             flights: Vec::new(),

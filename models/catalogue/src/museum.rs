@@ -381,7 +381,7 @@ table prints a counterexample, at a size of the default run.
 ```sh
 cargo actors check raft --mutant figure-8                   # slow; exit status 1
 cargo actors explore raft --mutant figure-8                 # step through the run in the browser; runs until Ctrl-C
-cargo catalogue museum --markdown docs/catalogue/museum.md  # generate this page; slow
+cargo catalogue museum --markdown docs/evidence/museum.md   # generate this page; slow
 ```
 
 *Found by* refers to the first linked report. *Steps* is the length of the counterexample, which may not be the shortest. For a liveness
@@ -401,8 +401,6 @@ for the first, and each of them can get only two of five votes. Ng, Haridi and C
 election* (*Omni-Paxos*, EuroSys 2023).
 
 ```sh
-cargo catalogue check raft --instance constrained-election  # elections repeat forever
-cargo catalogue check raft --instance hub                   # the first server is up to date, and is elected
-cargo catalogue check multi-paxos --instance star           # Multi-Paxos commits in the same star
+cargo catalogue check multi-paxos --instance star  # Multi-Paxos commits in a star of four
 ```
 ";

@@ -10,8 +10,8 @@ use quorate_checker::instances::DEFAULT;
 use quorate_checker::report::{MutantReport, Outcome};
 use serde::Serialize;
 
-use crate::refinement::REFINES;
 use crate::catalogue;
+use crate::refinement::REFINES;
 
 /// A mutant that must violate the refinement.
 #[derive(Clone, Copy, Debug)]

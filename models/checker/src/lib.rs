@@ -146,24 +146,21 @@ pub use search::{Engine, FingerprintBits, Search, Settings, Walks};
 // Only Quorate's other packages and its tests use the hidden items, so any release may change them.
 #[doc(hidden)]
 pub use {
-    families::selection,
     quorate_engine::tell,
     reports::{facts, sequence, svg},
     search::actors::{Disks, Host},
-    search::explore::explore_with,
-    search::growth::Growth,
     search::memory_limit::MemoryLimit,
-    search::panics::{self, panic_message},
+    search::panics,
+    search::quotient,
     search::simulate::simulate,
     search::stateright_engine::check_with_stateright,
-    search::{quotient, short},
 };
 
 /// Models as the command line sees them: named instances and mutants.
 pub mod entry {
+    pub use crate::families::entry::{Entry, no_flags, parsed_flags};
     #[doc(hidden)]
     pub use crate::families::entry::{Subject, find};
-    pub use crate::families::entry::{Entry, no_flags, parsed_flags};
     pub use crate::families::family::Family;
     pub use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
 }

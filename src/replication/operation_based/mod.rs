@@ -40,9 +40,7 @@ use derive_where::derive_where;
 use serde::{Deserialize, Serialize};
 
 use super::{Operation, Output, Request, Response, Tag, VectorClock, others};
-use crate::protocol::{
-    Data, Effects, Input, NUMBER_MAX, ProcessId, Protocol, Step, with_timers,
-};
+use crate::protocol::{Data, Effects, Input, NUMBER_MAX, ProcessId, Protocol, Step, with_timers};
 
 mod data_type;
 mod display;

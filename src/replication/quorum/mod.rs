@@ -51,9 +51,7 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use super::{NumberLimit, Output, Request, Ticket};
-use crate::protocol::{
-    Data, DiskState, Effects, Input, ProcessId, ProcessSet, Protocol, Step,
-};
+use crate::protocol::{Data, DiskState, Effects, Input, ProcessId, ProcessSet, Protocol, Step};
 
 mod coordinator;
 mod display;

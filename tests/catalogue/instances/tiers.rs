@@ -19,7 +19,7 @@ fn exactly_the_instances_outside_all_tiers_are_listed_as_not_run_regularly() {
 
             let is_tested = model.name() == "sketches" && TESTED_SKETCHES.contains(name)
                 || name == "refinement-walks" && TESTED_WALKS.contains(name);
-            // catalogue/tests/models/mutants.rs checks the instance of each mutant without the mutant.
+            // tests/catalogue/models/mutants.rs checks the instance of each mutant without the mutant.
             if !listed.is_deep && !is_tested && mutants.iter().all(|it| it.instance != name) {
                 outside.push(format!("{} --instance {name}", model.name()));
             }

@@ -1,4 +1,4 @@
-//! Three searches, one state space: Quorate's, as catalogue/tests/models/counts.md has it, and Stateright's two.
+//! Three searches, one state space: Quorate's, as tests/catalogue/models/counts.md has it, and Stateright's two.
 
 use quorate_checker::report::{Outcome, Report};
 use quorate_checker::{Engine, Settings};
@@ -15,7 +15,7 @@ fn check(model: &str, instance: &str, engine: Engine) -> Report {
     named::check(model, instance, "", &settings).expect("a listed instance")
 }
 
-/// A row of the table of catalogue/tests/models/counts.md: the counts of Quorate's own search. `tools/checks` compares the table with a run.
+/// A row of the table of tests/catalogue/models/counts.md: the counts of Quorate's own search. `tools/checks` compares the table with a run.
 #[derive(Debug)]
 pub struct Row {
     pub states: usize,
@@ -33,7 +33,7 @@ pub fn row(model: &str, instance: &str) -> Row {
     });
     let row = rows.find(|row| row.starts_with(&[model, instance]));
     let row = row.unwrap_or_else(|| {
-        panic!("catalogue/tests/models/counts.md has no row of {model} {instance}")
+        panic!("tests/catalogue/models/counts.md has no row of {model} {instance}")
     });
     let number = |cell: &str| -> usize {
         let number = cell.replace(',', "");

@@ -1,4 +1,4 @@
-//! `catalogue/tests/catalogue/expectations.rs` checks this table against the models.
+//! `tests/catalogue/instances/expectations.rs` checks this table against the models.
 
 /// Each protocol and operation, with the message delays between nodes that its client waits for.
 pub const MESSAGE_DELAYS: [(&str, &str, usize); 8] = [

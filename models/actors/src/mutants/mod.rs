@@ -19,8 +19,7 @@ pub(crate) mod delays;
 mod deployed;
 mod larger;
 mod links;
-#[doc(hidden)]
-pub mod members;
+mod members;
 mod raft_bugs;
 mod records;
 mod rollbacks;
@@ -283,8 +282,7 @@ pub fn paxos() -> Vec<Mutant<Paxos, dyn paxos::Rules>> {
 }
 
 /// The mutants of Paxos that apply to any type of values.
-#[doc(hidden)]
-pub fn paxos_on<V: Data + Default>() -> Vec<Mutant<PaxosOn<V>, dyn paxos::Rules>> {
+fn paxos_on<V: Data + Default>() -> Vec<Mutant<PaxosOn<V>, dyn paxos::Rules>> {
     let mut all = larger::paxos();
     all.extend(single_decree::all());
     all

@@ -1,13 +1,12 @@
 //! Mutants of the ledger. Each must violate a given property in a given instance. See also
 //! [`quorate_actors::mutants`] and [`crate::three_phase_commit::mutants`].
 
-use quorate_actors::mutants::{self, Mutant};
 use quorate::ledger::{Ledger, Message, Output, Record};
 use quorate::protocol::{Effect, Protocol};
 use quorate::two_phase_commit::{self, TwoPhaseCommit};
+use quorate_actors::mutants::{self, Mutant};
 
 use super::names::{AGREEMENT, ATOMIC, HAS_WORK, UNLOCKS, UP_TO_DATE};
-
 
 type State = <Ledger<TwoPhaseCommit> as Protocol>::State;
 type Effects = Vec<Effect<Ledger<TwoPhaseCommit>>>;
@@ -75,26 +74,54 @@ type Code = mutants::Code<Ledger<TwoPhaseCommit>, ()>;
 /// All mutants.
 pub fn all() -> Vec<Mutant<Ledger<TwoPhaseCommit>, ()>> {
     vec![
-    Code::rewriting(without_work)
-    .named("work-not-written", HAS_WORK, "a shard does not log its pending changes")
-    .at("default"),
-    Code::rewriting(without_applied)
-    .named("applied-not-written", HAS_WORK, "a shard does not log that it applied a transfer")
-    .at("default"),
-    Code::rewriting(tells_what_is_in_doubt)
-    .named("balance-in-doubt-told", UP_TO_DATE, "a shard reports the balance of a locked account")
-    .at("read"),
-    Code::rewriting(tells_early)
-    .named("told-before-decided", ATOMIC, "a client is answered before the decision is durable")
-    .at("default"),
-    Code::rewriting(abandons_while_voting)
-    .named("abandons-while-voting", AGREEMENT, "the coordinator sends Abandon after it requests a commit")
-    .at("default"),
-    Code::rewriting(omits_a_shard)
-    .named("commit-record-omits-shard", HAS_WORK, "the commit record omits one shard of the transaction")
-    .at("default"),
-    Code::forgetting(|_| true)
-    .named("never-times-out", UNLOCKS, "no timer is set, so a lost message leaves an account locked")
-    .at("default"),
-]
+        Code::rewriting(without_work)
+            .named(
+                "work-not-written",
+                HAS_WORK,
+                "a shard does not log its pending changes",
+            )
+            .at("default"),
+        Code::rewriting(without_applied)
+            .named(
+                "applied-not-written",
+                HAS_WORK,
+                "a shard does not log that it applied a transfer",
+            )
+            .at("default"),
+        Code::rewriting(tells_what_is_in_doubt)
+            .named(
+                "balance-in-doubt-told",
+                UP_TO_DATE,
+                "a shard reports the balance of a locked account",
+            )
+            .at("read"),
+        Code::rewriting(tells_early)
+            .named(
+                "told-before-decided",
+                ATOMIC,
+                "a client is answered before the decision is durable",
+            )
+            .at("default"),
+        Code::rewriting(abandons_while_voting)
+            .named(
+                "abandons-while-voting",
+                AGREEMENT,
+                "the coordinator sends Abandon after it requests a commit",
+            )
+            .at("default"),
+        Code::rewriting(omits_a_shard)
+            .named(
+                "commit-record-omits-shard",
+                HAS_WORK,
+                "the commit record omits one shard of the transaction",
+            )
+            .at("default"),
+        Code::forgetting(|_| true)
+            .named(
+                "never-times-out",
+                UNLOCKS,
+                "no timer is set, so a lost message leaves an account locked",
+            )
+            .at("default"),
+    ]
 }

@@ -12,8 +12,8 @@ mod guide;
 pub mod paxos_cost;
 mod size;
 
-use entry::Run;
 pub(crate) use entry::MainProtocol;
+use entry::Run;
 use guide::{LIVELOCK, NON_BLOCKING, SPLIT_VOTES};
 use quorate_actors::selection::INSTANCE;
 
@@ -67,7 +67,11 @@ pub(crate) static PAXOS: MainProtocol = MainProtocol {
         vec![
             Headline::holds_in("agreement", INSTANCE, "agreement"),
             Headline::holds_in(decides, INSTANCE, "a value is chosen"),
-            Headline::violated_in(LIVELOCK, "duel", "proposers may duel forever under asynchrony"),
+            Headline::violated_in(
+                LIVELOCK,
+                "duel",
+                "proposers may duel forever under asynchrony",
+            ),
         ]
     },
     tables: |name| vec![cost::table(&paxos_cost::costs(name, paxos_cost::ACCEPTORS))],

@@ -27,7 +27,10 @@ pub fn with_flags(model: &Model, command: Command) -> Command {
     let models = Model::augment_subcommands(Command::new(""));
     let own = models.find_subcommand(model.names().command);
     let flags = own.expect("it is a model").get_arguments();
-    with_own_flags(model, command.args(flags.filter(|it| it.get_id() != "mutant")))
+    with_own_flags(
+        model,
+        command.args(flags.filter(|it| it.get_id() != "mutant")),
+    )
 }
 
 fn with_own_flags(model: &Model, command: Command) -> Command {

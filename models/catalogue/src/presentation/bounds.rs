@@ -66,7 +66,6 @@ impl<'a> Sizes<'a> {
         let text = applies.then(|| text.to_owned());
         self.briefly(text.clone()).note(text)
     }
-
 }
 
 /// Formats a count such as "3 servers". If the value of `parameter` is a list, the count is the

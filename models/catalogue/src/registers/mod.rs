@@ -6,8 +6,8 @@
 
 use quorate::paxos::{self, Published};
 use quorate::registers::Message;
-use quorate_checker::check::AnyModel;
 use quorate_actors::mutants::Code;
+use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Family, MutantSummary, UsageError};
 use quorate_checker::instances::Instance;
 use quorate_checker::presentation::{Headline, Presentation};

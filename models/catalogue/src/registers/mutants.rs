@@ -1,17 +1,16 @@
 //! Versions of the register protocol with deliberate bugs, which the checker must detect. Mutants
 //! of the underlying Paxos are in [`quorate_actors::mutants`].
 
-use quorate_actors::mutants::{self, Mutant};
 use quorate::paxos;
 use quorate::protocol::{Effect, Protocol};
 use quorate::registers::{Durable, Kept, Message};
+use quorate_actors::mutants::{self, Mutant};
 
 use super::LINEARIZABLE;
 use crate::register::Value;
 use crate::replication::Key;
 use crate::replication::model::AGREEMENT;
 use crate::replication::write_once::Registers;
-
 
 type State = <Registers as Protocol>::State;
 type Effects = Vec<Effect<Registers>>;
@@ -61,23 +60,39 @@ type Code = mutants::Code<Registers, ()>;
 /// All mutants.
 pub fn all() -> Vec<Mutant<Registers, ()>> {
     vec![
-    Code::rewriting(hides_accepted)
-    .named("accepted-hidden", LINEARIZABLE, "a node hides its accepted value from readers")
-    .at("read-crash"),
-    Code::rewriting(accepts_lazily)
-    .named("own-acceptance-not-awaited", LINEARIZABLE, "a node sends Accept before its own acceptance is durable")
-    .at("default"),
-    // This mutant lets nodes learn two different values, which violates agreement. Linearizability
-    // still holds, because no client sees the second value: the node that learns that value has
-    // lost its client's request in a crash.
-    Code::rewriting(promises_lazily)
-    .named("own-promise-not-awaited", AGREEMENT, "a node sends Prepare before its own promise is durable")
-    .at("default"),
-    Code::recovering(|_, durable: &mut Durable<Key, Value>| {
+        Code::rewriting(hides_accepted)
+            .named(
+                "accepted-hidden",
+                LINEARIZABLE,
+                "a node hides its accepted value from readers",
+            )
+            .at("read-crash"),
+        Code::rewriting(accepts_lazily)
+            .named(
+                "own-acceptance-not-awaited",
+                LINEARIZABLE,
+                "a node sends Accept before its own acceptance is durable",
+            )
+            .at("default"),
+        // This mutant lets nodes learn two different values, which violates agreement. Linearizability
+        // still holds, because no client sees the second value: the node that learns that value has
+        // lost its client's request in a crash.
+        Code::rewriting(promises_lazily)
+            .named(
+                "own-promise-not-awaited",
+                AGREEMENT,
+                "a node sends Prepare before its own promise is durable",
+            )
+            .at("default"),
+        Code::recovering(|_, durable: &mut Durable<Key, Value>| {
             let is_open = |kept: &Kept<Value>| matches!(kept, Kept::Decree(_));
             durable.0.retain(|_, kept| is_open(kept));
         })
-    .named("chosen-forgotten", LINEARIZABLE, "a restart loses the chosen value")
-    .at("read-crash"),
-]
+        .named(
+            "chosen-forgotten",
+            LINEARIZABLE,
+            "a restart loses the chosen value",
+        )
+        .at("read-crash"),
+    ]
 }

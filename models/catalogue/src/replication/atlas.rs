@@ -242,10 +242,10 @@ const PREFACE: &str = "\
 # The atlas of consistency
 
 The atlas shows which guarantees each replicated object gives its clients in three environments. Every verdict comes from
-an exhaustive search. [Consistency](consistency.md) discusses the results.
+an exhaustive search. [CAP and replicated objects](cap.md) discusses the results.
 
 ```sh
-cargo catalogue atlas --markdown docs/catalogue/atlas.md --svg docs/catalogue/atlas.svg  # slow; generates this page
+cargo catalogue atlas --markdown docs/comparing/atlas.md --svg docs/comparing/atlas.svg  # slow; generates this page
 cargo catalogue --format json atlas                # slow; includes each counterexample's Explorer address
 cargo catalogue --format json list primary-backup  # prints a model's instances with their workloads
 cargo catalogue lattice                            # shows which consistency model implies which

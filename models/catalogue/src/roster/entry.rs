@@ -57,7 +57,10 @@ impl Family for RosterEntry {
             (Group::Processes, "before down joins"),
             (Group::Clients, "client-roster"),
             (Group::Protocol, "snapshots slow roster-file"),
-            (Group::Faults, "recovery returns wipes isolated forced relocates"),
+            (
+                Group::Faults,
+                "recovery returns wipes isolated forced relocates",
+            ),
         ];
         let mut shown =
             presentation::new::<Self>(&TITLES, &flags, "add replace remove-leader wiped-member");
@@ -82,7 +85,6 @@ impl HasBounds for RosterEntry {
             ..sizes.only()
         }
     }
-
 }
 
 /// Builds the model from valid parameters, with the bug `mutant` if one is given.
@@ -90,7 +92,9 @@ fn build(parameters: Parameters, mutant: Option<&str>) -> Box<dyn AnyModel> {
     let is_chosen = |name| Some(name) == mutant;
     let of_raft = mutants::of_raft().into_iter().find(|it| is_chosen(it.name));
     let raft_rules: &dyn raft::Rules = of_raft.map_or(&Published, |it| it.code.rules);
-    let of_roster = mutants::of_roster().into_iter().find(|it| is_chosen(it.name));
+    let of_roster = mutants::of_roster()
+        .into_iter()
+        .find(|it| is_chosen(it.name));
     let rules: &dyn Rules = of_roster.map_or(&Standard, |it| it.code.rules);
     let build = move || claimed(Cluster::new(&parameters, raft_rules, rules));
     shown_model(build, InWords)

@@ -40,7 +40,10 @@ pub(super) fn claimed(model: Cluster) -> Claimed<Cluster> {
         Property::holds(HAS_DATA, Condition::always(voters_have_data)),
         Property::holds(USABLE, Condition::always(addresses_are_usable)),
         Property::holds(KEEPS_MAJORITY, Condition::always(keeps_majority)),
-        Property::holds(MOVE_IS_KNOWN, Condition::always(|_, world: &World| !world.has_reported_early)),
+        Property::holds(
+            MOVE_IS_KNOWN,
+            Condition::always(|_, world: &World| !world.has_reported_early),
+        ),
         Property::holds(FEW_UPDATES, Condition::always(has_few_updates)),
         Property::holds(HAS_LEADER, Condition::eventually_always(has_leader)),
         Property::holds(
@@ -57,7 +60,11 @@ pub(super) fn claimed(model: Cluster) -> Claimed<Cluster> {
         let writes = Condition::sometimes(|_, world: &World| world.client.acknowledged.0 > 1);
         properties.push(Property::holds(ACKNOWLEDGES, writes));
     }
-    Claimed { model, properties, fairness: fairness() }
+    Claimed {
+        model,
+        properties,
+        fairness: fairness(),
+    }
 }
 
 fn fairness() -> Vec<Fairness<Cluster>> {

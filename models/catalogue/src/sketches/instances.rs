@@ -3,10 +3,6 @@
 use quorate_checker::Search;
 use quorate_checker::instances::Instance;
 
-use super::parameters::{Compares, Parameters, Participants, Peers, Which};
-use super::raft::CAN_ELECT;
-use super::two_phase_commit::CAN_STILL_COMMIT;
-use crate::atomic_commit::{AGREEMENT as AC1, ALL_COMMIT, COMMITS as A_COMMIT, STABILITY};
 use super::names::paxos::ALL_LEARN;
 use super::names::paxos::{
     AGREEMENT, ANSWERS_ARE_DURABLE as PAXOS_ANSWERS_ARE_DURABLE, CHOSEN, CHOSEN_ONCE,
@@ -18,6 +14,10 @@ use super::names::raft::{
 };
 use super::names::two_phase_commit::IN_DOUBT_DECIDES;
 use super::names::two_phase_commit::{COMMITTED_NEVER_PREPARED, NO_ABORT_WITHOUT_CAUSE};
+use super::parameters::{Compares, Parameters, Participants, Peers, Which};
+use super::raft::CAN_ELECT;
+use super::two_phase_commit::CAN_STILL_COMMIT;
+use crate::atomic_commit::{AGREEMENT as AC1, ALL_COMMIT, COMMITS as A_COMMIT, STABILITY};
 
 const EMPTY: &str = "The participants' methods are empty, so no participant votes Yes.";
 const REPLACES: &str =

@@ -17,9 +17,7 @@
 use std::fmt::{self, Debug};
 use std::hash::Hash;
 
-use quorate::protocol::{
-    Data, DiskState, Effects, Input, ProcessId, Protocol, with_timers,
-};
+use quorate::protocol::{Data, DiskState, Effects, Input, ProcessId, Protocol, with_timers};
 use quorate_actors::adapter::{DefaultTimeouts, Node, envelopes, names};
 use quorate_checker::ModelCheck;
 use serde::{Deserialize, Serialize};

@@ -1,7 +1,7 @@
 //! The properties of the real protocols that the sketches are checked against.
 
 pub mod two_phase_commit {
-use crate::presentation::properties;
+    use crate::presentation::properties;
 
     properties! {
         /// Only a failure, a timeout or the application causes an abort. This is the safety part of the
@@ -18,7 +18,7 @@ use crate::presentation::properties;
 }
 
 pub mod raft {
-use crate::presentation::properties;
+    use crate::presentation::properties;
 
     properties! {
         /// At most one leader is ever elected in a term (§5.2 of the Raft paper).
@@ -47,7 +47,7 @@ use crate::presentation::properties;
 }
 
 pub mod paxos {
-use crate::presentation::properties;
+    use crate::presentation::properties;
 
     properties! {
         /// No two processes ever learn different values, and no process learns two values.

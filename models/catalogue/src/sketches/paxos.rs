@@ -15,13 +15,13 @@ use quorate_checker::check::AnyModel;
 use serde::{Deserialize, Serialize};
 use stateright::actor::{Envelope, Id};
 
-use super::parameters::{Compares, Parameters};
-use super::{Sketch, Volatile, expecting, model, named};
 use super::names::paxos::ALL_LEARN;
 use super::names::paxos::{
     AGREEMENT, ANSWERS_ARE_DURABLE, CHOSEN, CHOSEN_ONCE, HIGHER_BALLOTS, ONE_VALUE_A_BALLOT,
     PROMISES_GROW, VALIDITY,
 };
+use super::parameters::{Compares, Parameters};
+use super::{Sketch, Volatile, expecting, model, named};
 
 /// A simplified textbook version of Paxos.
 #[derive(Clone, Copy, Debug)]

@@ -22,13 +22,13 @@ use quorate_checker::check::AnyModel;
 use serde::{Deserialize, Serialize};
 use stateright::actor::{Envelope, Id};
 
-use super::parameters::{Parameters, Peers};
-use super::{Actors, CallId, Sketch, Up, Volatile, expecting, has_few_restarts, model, named};
-use crate::presentation::properties;
 use super::names::raft::{
     ANSWERS_ARE_DURABLE, COMMITS, ELECTION_SAFETY, LEADER_APPEND_ONLY, LEADS, LOG_MATCHING,
     LOG_TERMS_GROW, TERMS_GROW,
 };
+use super::parameters::{Parameters, Peers};
+use super::{Actors, CallId, Sketch, Up, Volatile, expecting, has_few_restarts, model, named};
+use crate::presentation::properties;
 
 /// The textbook's version of Raft.
 #[derive(Clone, Copy, Debug)]

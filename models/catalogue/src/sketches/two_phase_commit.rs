@@ -12,13 +12,13 @@ use quorate_checker::{Condition, Guard, Property};
 use serde::{Deserialize, Serialize};
 use stateright::actor::Network;
 
+use super::names::two_phase_commit::IN_DOUBT_DECIDES;
+use super::names::two_phase_commit::{COMMITTED_NEVER_PREPARED, NO_ABORT_WITHOUT_CAUSE};
 use super::parameters::{Parameters, Participants};
 use super::{Actors, Sketch, Up, Volatile, expecting, model, named};
 use crate::atomic_commit::actors::{History, record};
 use crate::atomic_commit::{AGREEMENT, ALL_COMMIT, COMMITS, STABILITY, VALIDITY};
 use crate::presentation::properties;
-use super::names::two_phase_commit::IN_DOUBT_DECIDES;
-use super::names::two_phase_commit::{COMMITTED_NEVER_PREPARED, NO_ABORT_WITHOUT_CAUSE};
 
 /// A simplified textbook version of two-phase commit.
 #[derive(Clone, Copy, Debug)]

@@ -3,19 +3,19 @@
 use quorate::mutant::Mutated;
 use quorate::three_phase_commit::{self, Published, Rules};
 use quorate::two_phase_commit::{self, TwoPhaseCommit};
+use quorate_actors::mutants::Code;
 use quorate_checker::Settings;
 use quorate_checker::check::AnyModel;
-use quorate_actors::mutants::Code;
 use quorate_checker::entry::{Family, MutantSummary, UsageError};
 use quorate_checker::instances::Instance;
 use quorate_checker::presentation::{Headline, Presentation};
 use quorate_checker::report::{AddedTable, Report};
 use serde_json::Value;
 
+use super::check;
 use super::mutants::{self, TimeoutsAlone};
 use super::names::{self, AGREEMENT_PARTED, NON_BLOCKING};
 use super::parameters::{INSTANCES, OnFailure, Parameters};
-use super::check;
 use crate::atomic_commit::comparison::{Comparison, compared};
 use crate::atomic_commit::cost::{PARTICIPANTS, costs};
 use crate::atomic_commit::{self, AGREEMENT};
@@ -113,10 +113,7 @@ impl HasBounds for ThreePhaseCommitEntry {
     }
 }
 
-fn protocol(
-    participants: usize,
-    rules: &'static dyn Rules,
-) -> Protocol {
+fn protocol(participants: usize, rules: &'static dyn Rules) -> Protocol {
     let protocol = three_phase_commit::ThreePhaseCommit::with_rules(participants, rules);
     protocol.expect("there is a participant")
 }
@@ -127,5 +124,8 @@ fn build(parameters: &Parameters, code: &Code<Protocol, dyn Rules>) -> Box<dyn A
         OnFailure::DecideAlone if code.overridden().is_empty() => &TimeoutsAlone,
         _ => code.rules,
     };
-    check(parameters, &code.injected(protocol(parameters.participants.into(), rules)))
+    check(
+        parameters,
+        &code.injected(protocol(parameters.participants.into(), rules)),
+    )
 }

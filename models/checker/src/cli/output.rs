@@ -20,8 +20,6 @@ use crate::search::panics::with_place;
 /// Formats the number of states searched and, if the search stopped early, the reason.
 pub fn search_line(report: &Report) -> String {
     let states = &report.states;
-    let represented = states.in_orbits.map(count);
-    let represented = represented.map(|all| format!(" ({all} without symmetry)"));
     let stopped = report.stopped.as_ref();
     let stopped = stopped.map(|why| match report.exhausted {
         true => ", within the model's boundary".to_owned(),
@@ -37,8 +35,7 @@ pub fn search_line(report: &Report) -> String {
         );
     }
     format!(
-        "{size}{}, {:.1} s{}",
-        represented.unwrap_or_default(),
+        "{size}, {:.1} s{}",
         report.seconds,
         stopped.unwrap_or_default(),
     )

@@ -51,7 +51,9 @@ fn plain() -> Box<dyn AnyModel> {
 
 impl AnyModel for Recorder {
     fn run(&self, request: &Request<'_>) -> Report {
-        RECEIVED.with_borrow_mut(|received| received.push(request.settings.fingerprint_bits == FingerprintBits::Bits128));
+        RECEIVED.with_borrow_mut(|received| {
+            received.push(request.settings.fingerprint_bits == FingerprintBits::Bits128)
+        });
         plain().run(request)
     }
 

@@ -28,10 +28,7 @@ pub struct Exhibition {
 }
 
 impl Exhibition {
-    pub fn new(
-        opened: Opened,
-        origin: Option<(&'static dyn Entry, Selection)>,
-    ) -> Arc<Self> {
+    pub fn new(opened: Opened, origin: Option<(&'static dyn Entry, Selection)>) -> Arc<Self> {
         Arc::new(Self {
             searches: Searches::of(&opened.exhibit),
             opened,

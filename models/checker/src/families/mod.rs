@@ -7,8 +7,7 @@ pub(crate) mod family;
 pub mod instances;
 pub(crate) mod request;
 pub(crate) mod sections;
-#[doc(hidden)]
-pub mod selection;
+pub(crate) mod selection;
 
 #[cfg(test)]
 mod tests;

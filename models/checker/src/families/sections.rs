@@ -19,9 +19,6 @@ impl Sections {
         let (mut headline, other): (Vec<_>, Vec<_>) =
             instances.into_iter().partition(|it| rank(it).is_some());
         headline.sort_by_key(rank);
-        Self {
-            headline,
-            other,
-        }
+        Self { headline, other }
     }
 }

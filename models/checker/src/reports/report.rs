@@ -14,8 +14,6 @@ use super::address::{DEFAULT_ADDRESS, address_of_run};
 use super::facts;
 use super::listed::{MutantSummary, Named};
 use super::presentation::Presentation;
-#[doc(hidden)]
-pub use super::run::LINK_IS_FULL;
 pub use super::run::{RunReport, StepReport};
 pub use super::times::WorstCase;
 use crate::properties::{Answer, End, Exploration, Panic, Parts, Run, Strength, Verdict};
@@ -126,9 +124,8 @@ pub struct Report {
     pub seeds: Option<Seeds>,
     /// If the search stopped with [`Stop::Growth`], the lines of a warning that names the parts of
     /// the state that keep growing.
-    #[doc(hidden)]
     #[serde(skip)]
-    pub growth: Vec<String>,
+    pub(crate) growth: Vec<String>,
     /// The unchecked demands that do not fail an assertion.
     #[serde(skip)]
     pub(crate) excused: Vec<&'static str>,
@@ -195,9 +192,6 @@ pub struct States {
     /// The number of breadth-first levels. For Stateright's depth-first search, it is the number of
     /// states on the longest run that was explored.
     pub depth: usize,
-    /// With symmetry reduction, the total number of states in the orbits of the visited states.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub in_orbits: Option<usize>,
 }
 
 /// A fairness assumption.
@@ -524,7 +518,10 @@ impl Report {
     pub fn arguments(&self) -> Vec<String> {
         // `self.instance` is the instance's name, followed by the user's flags or by `name=value`
         // for each override.
-        let (instance, changes) = self.instance.split_once(' ').unwrap_or((&self.instance, ""));
+        let (instance, changes) = self
+            .instance
+            .split_once(' ')
+            .unwrap_or((&self.instance, ""));
         let named = [self.model, "--instance", instance].map(str::to_owned);
         let words = changes.split(' ');
         if changes.starts_with("--") {
@@ -624,7 +621,6 @@ impl Report {
                 unique: progress.unique,
                 generated: progress.generated,
                 depth: progress.depth,
-                in_orbits: None,
             },
             collision_chance: exploration.collision_chance(),
             fairness: fairness.collect(),

@@ -11,10 +11,6 @@ use super::words::words;
 use crate::properties::Run;
 use crate::properties::validate::steps;
 
-/// An event's text ends with this phrase if a message was lost because its link was full.
-#[doc(hidden)]
-pub const LINK_IS_FULL: &str = "the link is full";
-
 /// The middle of the event in which an actor gets a new state.
 pub(super) const BECOMES: &str = "'s state becomes ";
 
@@ -141,11 +137,9 @@ impl RunReport {
                 continue;
             }
             lines.push(format!("{:>3}. {}", at + 1, step.action));
-            // A message is lost if its link is full. That loss is only an event and has no action
-            // of its own, so show it even when other events are hidden.
-            let events =
-                (step.events.iter()).filter(|it| with_events || it.ends_with(LINK_IS_FULL));
-            lines.extend(events.map(|event| format!("       {event}")));
+            if with_events {
+                lines.extend(step.events.iter().map(|event| format!("       {event}")));
+            }
         }
         lines.extend(
             self.cycle

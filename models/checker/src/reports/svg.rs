@@ -149,10 +149,4 @@ impl Svg {
         );
         self.path(class, &way);
     }
-
-    /// A triangle that points left. In a sequence diagram, it marks an output to a client.
-    pub(crate) fn told(&mut self, class: &str, (x, y): (i32, i32)) {
-        let points = format!("{},{y} {},{} {},{}", x - 5, x + 4, y - 5, x + 4, y + 5);
-        self.leaf("polygon", &[("class", &class), ("points", &points)]);
-    }
 }

@@ -1,6 +1,5 @@
 //! The predicates from which a condition is built.
 
-use std::any::Any;
 use std::ops::Deref;
 use std::sync::Arc;
 
@@ -23,19 +22,12 @@ pub type OnCase<M> = Predicate<dyn Fn(&M, &<M as Model>::State, usize) -> bool +
 pub struct Predicate<F: ?Sized> {
     #[derive_where(skip(Debug))]
     function: Arc<F>,
-    /// The parts of a state that the function reads, in the terms of the model's own search. Only
-    /// the catalogue's `System` declares them.
-    #[doc(hidden)]
-    pub scope: Option<Arc<dyn Any + Send + Sync>>,
 }
 
 impl<F: ?Sized> Predicate<F> {
-    /// A predicate that may read the whole state.
+    /// Wraps a function.
     pub fn new(function: Arc<F>) -> Self {
-        Self {
-            function,
-            scope: None,
-        }
+        Self { function }
     }
 }
 

@@ -19,8 +19,7 @@ const SHORTENING_GRACE: Duration = Duration::from_millis(500);
 
 impl Settings<'_> {
     /// Whether an exhaustive search may try to remove another step from a run.
-    #[doc(hidden)]
-    pub fn may_shorten(&self) -> bool {
+    pub(crate) fn may_shorten(&self) -> bool {
         let start = self.started.unwrap_or_else(Instant::now) + SHORTENING_GRACE;
         self.interrupt_or_timeout(start).is_none()
     }

@@ -35,8 +35,7 @@ use crate::properties::{
 const ASKED: u64 = 8;
 
 /// True if [`Quotient::has_same_steps`] compares transitions for the class of `canonical`.
-#[doc(hidden)]
-pub fn is_sampled(canonical: &impl Hash) -> bool {
+pub(crate) fn is_sampled(canonical: &impl Hash) -> bool {
     FixedState::default().hash_one(canonical) % ASKED == 0
 }
 
@@ -111,12 +110,6 @@ impl<M: Comparable> Quotient<M> {
     /// state.
     pub fn new(model: M, canonical: fn(&M, &M::State) -> M::State) -> Self {
         Self { model, canonical }
-    }
-
-    /// The function that gives the canonical form of a state.
-    #[doc(hidden)]
-    pub fn canonical_form(&self) -> fn(&M, &M::State) -> M::State {
-        self.canonical
     }
 
     /// Replaces the model, and keeps the function that computes canonical forms.

@@ -114,11 +114,6 @@ pub struct Settings<'a> {
     /// witness if a run can continue only beyond the boundary.
     #[doc(hidden)]
     pub ends_at_boundary: bool,
-    /// Controls how random walks treat an action for which `Model::next_state` returns `None`. If
-    /// true, the action is a stuttering step, and step properties are checked on it. Otherwise the
-    /// action is disabled.
-    #[doc(hidden)]
-    pub judges_stuttering: bool,
     /// Receives the name of a violated safety property, and whether the property was expected to
     /// hold. One check may report a property several times.
     #[doc(hidden)]
@@ -165,7 +160,6 @@ impl Default for Settings<'_> {
             comparison: Comparison::WhileMemoryLasts,
             doubts_hash: None,
             ends_at_boundary: false,
-            judges_stuttering: false,
             violations: None,
             phases: None,
         }

@@ -80,7 +80,6 @@ where
     let simulation = Simulation {
         kind,
         first_seed: settings.first_seed,
-        judges_stuttering: settings.judges_stuttering,
         trusts_hash: settings.comparison == Comparison::Never,
         model,
         properties,
@@ -183,7 +182,6 @@ struct Simulation<'a, M: Model> {
     kind: fn(&M::Action) -> isize,
     /// The seed of the first walk. The other fields store seeds as offsets from this one.
     first_seed: u64,
-    judges_stuttering: bool,
     trusts_hash: bool,
     settings: &'a Settings<'a>,
     /// For each property, the walk that found an example or a counterexample. If several walks
@@ -334,11 +332,6 @@ where
             walk.actions.push(action.clone());
             walk.is_trying = true;
             let next = self.model.next_state(state, action.clone());
-            if next.is_none() && self.judges_stuttering {
-                self.judge(walk, |property| {
-                    (property.condition).is_shown_by_step(self.model, state, &action, state)
-                });
-            }
             if let Some(next) = next.filter(|next| self.model.within_boundary(next)) {
                 let fingerprint = fingerprint(&next);
                 let is_new = self.is_new(branches, fingerprint, &next);
@@ -538,7 +531,6 @@ where
                 continue;
             }
             let next = self.model.next_state(run.last(), action.clone());
-            let next = next.or_else(|| self.judges_stuttering.then(|| run.last().clone()));
             let Some(next) = next.filter(|next| self.model.within_boundary(next)) else {
                 continue;
             };
@@ -711,38 +703,6 @@ mod tests {
         // `simulate` replays the recorded path to each goal. This test therefore also fails if the
         // walk records a wrong path after it backtracks from a dead end.
         assert!(walked.verdicts.iter().all(Verdict::holds));
-    }
-
-    #[test]
-    fn a_walk_judges_an_action_without_a_successor_only_if_it_counts_as_stuttering() {
-        struct Ignores;
-        impl Model for Ignores {
-            type State = u8;
-            type Action = ();
-            fn init_states(&self) -> Vec<u8> {
-                vec![0]
-            }
-            fn actions(&self, _: &u8, actions: &mut Vec<()>) {
-                actions.push(());
-            }
-            fn next_state(&self, number: &u8, (): ()) -> Option<u8> {
-                (*number < 2).then_some(number + 1)
-            }
-        }
-        let moves = Condition::every_step(|_: &Ignores, from, _, to| from != to);
-        let properties = [Property::holds("moves", moves)];
-        let counterexample = |settings: Settings<'_>| {
-            let walks = Walks { count: 1, steps: 9 };
-            let walked = simulate(&Ignores, &properties, walks, &settings);
-            let run = walked.verdicts[0].counterexample()?;
-            Some(Vec::from_iter(run.states().copied()))
-        };
-        assert_eq!(counterexample(Settings::default()), None);
-        let run = counterexample(Settings {
-            judges_stuttering: true,
-            ..Settings::default()
-        });
-        assert_eq!(run, Some(vec![0, 1, 2, 2]));
     }
 
     #[test]

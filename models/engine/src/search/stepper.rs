@@ -1,8 +1,7 @@
 //! Defines the interface between the search and the code that steps a model.
 //!
-//! [`explore`](crate::explore()) steps any model through [`stateright::Model`]. The package
-//! `quorate-system` has a faster [`Stepper`] for its own models. This module exists for that
-//! package, and may change in any release.
+//! [`explore`](crate::explore()) steps any model through [`stateright::Model`]. The full search of an
+//! actor model has a faster [`Stepper`].
 
 use std::hash::Hash;
 

@@ -1,6 +1,8 @@
 //! Renames the ballots in Paxos processes and messages.
 
-use quorate::paxos::{Acceptor, Ballot, Durable, Learner, Message, Progress, Proposer, State, Vote};
+use quorate::paxos::{
+    Acceptor, Ballot, Durable, Learner, Message, Progress, Proposer, State, Vote,
+};
 
 pub type Rename<'a> = &'a mut dyn FnMut(Ballot) -> Ballot;
 

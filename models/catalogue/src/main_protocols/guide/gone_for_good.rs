@@ -5,10 +5,10 @@ use quorate_actors::adapter::names;
 use quorate_checker::check::AnyModel;
 use quorate_checker::{Condition, Guard, Property};
 
+use super::NON_BLOCKING;
 use crate::atomic_commit::actors::{Client, History, Transactions, model, shown};
 use crate::atomic_commit::comparison::none_waits;
 use crate::atomic_commit::{AGREEMENT, STABILITY, VALIDITY};
-use super::NON_BLOCKING;
 
 const PARTICIPANTS: u16 = 2;
 

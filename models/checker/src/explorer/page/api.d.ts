@@ -49,13 +49,9 @@ type State = {
   next: Next[];
   /** The page adds this from `/api/scenes`. */
   scene?: Scene | null;
-  /** The limit of free play that the run has reached. */
-  limit?: string | null;
 };
 type Run = {
-  /** In free play, only a window of the states, which begins at `first`. */
   states: State[];
-  first?: number;
   cycle?: number;
   fairness?: { title: string; strength: string; kept: boolean; words: string }[];
   initial_states: number;
@@ -63,9 +59,8 @@ type Run = {
 };
 type Violation = { claim: number; step: number; lines: string[] };
 /** What the table of the logs and the cards show. */
-type StateView = { state: State; previous: State | null; isFree: boolean };
+type StateView = { state: State; previous: State | null };
 type Plain = { state: string; outcome: string | null; svg: string | null };
-type RunWindow = { states: (State & Picture)[]; initial_states: number };
 type Played = { actions: number[]; halt: "violation" | "idle" | null };
 
 type Property = { name: string; title: string; kind: string; expected: boolean };
@@ -79,8 +74,6 @@ type Parameter = { flag: string; group: string | null; help: string; value: Chan
 type ModelParameters = {
   query: string;
   all: Parameter[];
-  offers_free_play: boolean;
-  free_play: { limits: string } | null;
 };
 
 type Verdict = { holds: boolean; vacuous: boolean; states: number; run?: string };
@@ -111,7 +104,7 @@ type Tour = { title: string; stops: Stop[] };
 type ListedModel = {
   model: string;
   instances: { instance: string; summary: string }[];
-  sections: { headline: string[]; other: string[]; generated: string[] };
+  sections: { headline: string[]; other: string[] };
   mutants: Mutant[];
 };
 type Card = {
@@ -136,17 +129,3 @@ type GraphNode = {
 };
 type GraphEdge = { from: number; to: number; actions: string[]; points: Point[]; centre: Point; size: Point };
 type StateGraph = { is_complete: boolean; nodes: GraphNode[]; edges: GraphEdge[] };
-
-/** The responses that a page of a report contains. */
-type Recording = {
-  back: string;
-  tour: Tour | null;
-  runs: {
-    query: string;
-    numbers: string;
-    subject: Subject;
-    run: Run;
-    scenes: Picture[];
-    diagram: string | null;
-  }[];
-};

@@ -19,20 +19,6 @@ export function roleOf(panel) {
   return word?.[0].toLowerCase() ?? panel.name.replace(/\s*\d+$/, "");
 }
 
-/** Histories grow with a run of free play, so it shows only their last lines and characters. */
-const [LINES_MAX, CHARACTERS_MAX] = [5, 90];
-
-/**
- * @param {boolean} isNew
- * @param {string} text
- * @param {boolean} isFree
- */
-function shortened(isNew, text, isFree) {
-  if (!isFree || text.length <= CHARACTERS_MAX) return marked(isNew, text);
-  const [start, end] = [text.split(" ", 1)[0].slice(0, 20), text.slice(-CHARACTERS_MAX / 2).replace(/^\S*\s/, "")];
-  return h("span", { title: text }, marked(isNew, `${start} … ${end}`));
-}
-
 /**
  * @param {Tree} tree
  * @param {Tree | null} old The value before the last step. Null in the initial state.
@@ -53,17 +39,10 @@ function showTree(tree, old) {
 /**
  * @param {Value} value
  * @param {Value | null} old
- * @param {boolean} isFree
  */
-function showValue({ words, lines, tree }, old, isFree) {
-  if (words != null) return [shortened(old != null && old.words !== words, words, isFree)];
-  if (lines) {
-    const omitted = isFree ? lines.slice(0, -LINES_MAX) : [];
-    return [
-      omitted.length > 0 && h("p", { class: "why", title: omitted.join("\n") }, `${omitted.length} more …`),
-      ...lines.slice(omitted.length).map((line) => h("p", {}, shortened(old != null && !old.lines?.includes(line), line, isFree))),
-    ];
-  }
+function showValue({ words, lines, tree }, old) {
+  if (words != null) return [marked(old != null && old.words !== words, words)];
+  if (lines) return lines.map((line) => h("p", {}, marked(old != null && !old.lines?.includes(line), line)));
   return showTree(tree ?? "", old && (old.tree ?? ""));
 }
 
@@ -71,7 +50,7 @@ function showValue({ words, lines, tree }, old, isFree) {
  * @param {Panel} panel
  * @param {StateView} view
  */
-function card(panel, { previous, isFree }) {
+function card(panel, { previous }) {
   const before = previous?.panels.find(({ name }) => name === panel.name);
   const facts = panel.facts.map((fact, place) => {
     /** @param {Fact} other */
@@ -79,7 +58,7 @@ function card(panel, { previous, isFree }) {
     const old = before?.facts.filter(isAlike)[panel.facts.slice(0, place).filter(isAlike).length];
     return !fact.value.log && h("div", {},
       h("dt", { title: fact.meaning, class: !fact.name && "unseen" }, fact.name || "value"),
-      h("dd", {}, showValue(fact.value, previous && (old?.value ?? {}), isFree)));
+      h("dd", {}, showValue(fact.value, previous && (old?.value ?? {}))));
   });
   const hasChanged = previous != null && JSON.stringify(panel) !== JSON.stringify(before);
   const classes = [hasChanged && "changed", panel.down && "down"].filter(Boolean).join(" ");

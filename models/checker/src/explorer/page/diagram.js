@@ -15,30 +15,21 @@ async function draw() {
   if (!isOpen()) return;
   const [request, selection] = [++requested, page.selection ?? ""];
   const look = { width: Math.floor($("side").clientWidth) - 40, colours: isLight.matches ? "light" : "dark" };
-  // In free play, the diagram has the same steps as the list.
-  const { first = 0, states } = page.run;
-  const [query, run] = [first ? `${selection}&from=${first}` : selection, { numbers: page.numbers.slice(0, states.length), cycle: page.cycle }];
-  const diagram = await fetchDiagram(query, run, look);
+  const run = { numbers: page.numbers, cycle: page.cycle };
+  const diagram = await fetchDiagram(selection, run, look);
   // Play may ask faster than the server draws. Any diagram that is newer than the shown one helps.
   if (request < shown || selection !== page.selection) return;
   shown = request;
   $("diagram-section").hidden = !diagram;
   // The server has escaped all text in the diagram.
   $("diagram").innerHTML = diagram ?? "";
-  $("export").setAttribute("href", runUrl("diagram", `${query}&colours=${look.colours}`, run));
-  if (first) numberFrom(first);
+  $("export").setAttribute("href", runUrl("diagram", `${selection}&colours=${look.colours}`, run));
   pinNames($("diagram"));
   for (const row of rows()) row.addEventListener("click", () => move(Number(row.dataset.step)));
   markCurrentRow();
 }
 
 const rows = () => /** @type {SVGElement[]} */ ([...$("diagram").querySelectorAll(".quorate-beat")]);
-
-/** @param {number} first The step after which the diagram begins. The server numbers from there. */
-function numberFrom(first) {
-  for (const row of rows()) row.dataset.step = `${first + Number(row.dataset.step)}`;
-  for (const label of $("diagram").querySelectorAll(".quorate-step")) label.textContent = `${first + (Number(label.textContent) || 0)}`;
-}
 
 function markCurrentRow() {
   for (const row of rows()) row.classList.toggle("here", Number(row.dataset.step) === page.at);

@@ -3,14 +3,11 @@
 import { fragmentOf } from "./address.js";
 import { $, attempt, fill, h } from "./dom.js";
 import { visit } from "./navigation.js";
-import { apiUrl, ask, recording, runUrl } from "./source.js";
-import { isFree, page, subscribe } from "./store.js";
+import { apiUrl, ask, runUrl } from "./source.js";
+import { page, subscribe } from "./store.js";
 
 const modelChoice = /** @type {HTMLSelectElement} */ ($("model"));
 const subjectChoice = /** @type {HTMLSelectElement} */ ($("subject"));
-
-/** An ITF trace has every state in full, so that of a longer run of free play would be huge. */
-const ITF_STEPS_MAX = 1000;
 
 /** @type {Card[]} */
 let cards = [];
@@ -33,7 +30,7 @@ async function showChoices() {
   /** @type {(ListedModel | undefined)[]} */
   const [listed] = isKnown ? await ask(apiUrl("models", "", { model })) : [];
   if (about !== page.subject.about) return;
-  const { instances = [], mutants = [], sections = { headline: [], other: [], generated: [] } } = listed ?? {};
+  const { instances = [], mutants = [], sections = { headline: [], other: [] } } = listed ?? {};
   fill(modelChoice, !isKnown && option("", model, true), cards.map((it) => option(it.model, it.model, it.model === model)));
   const summaries = new Map(instances.map((it) => [it.instance, it.summary]));
   /** @param {string} name */
@@ -49,37 +46,31 @@ async function showChoices() {
     !mutant && !summaries.has(instance) && option("", instance, true),
     hasHeadlines ? group("headline instances", sections.headline.map(instanceOption)) : group("instances", others),
     group("mutants", mutants.map((it) => option(`mutant=${encodeURIComponent(it.mutant)}`, `${it.mutant}: ${it.summary}`, it.mutant === mutant?.mutant))),
-    hasHeadlines && group("other instances", others),
-    group("generated instances", sections.generated.map(instanceOption)));
+    hasHeadlines && group("other instances", others));
 }
 
 function showSubject() {
   const { model, instance, summary, mutant } = page.subject.about;
-  const name = `${model}, ${mutant ? `mutant ${mutant.mutant}` : instance}${isFree() ? ", free play" : ""}`;
+  const name = `${model}, ${mutant ? `mutant ${mutant.mutant}` : instance}`;
   document.title = `${name} – Explorer`;
   fill($("name"), name);
   // The name lists any changed parameters, and the summary may then be false.
-  const isChanged = instance.includes("=") || isFree();
+  const isChanged = instance.includes("=") || instance.includes(" --");
   fill($("about"), mutant ? `Bug: ${mutant.summary}. Instance: ${instance}.` : !isChanged && summary);
-  if (!recording) attempt(showChoices)();
+  attempt(showChoices)();
 }
 
 function showLinks() {
   const selection = page.selection ?? "";
   $("stateright").setAttribute("href", `/stateright/?${selection}${fragmentOf(page)}`);
   $("itf").setAttribute("href", runUrl("itf", selection, page));
-  $("itf").hidden = isFree() && page.numbers.length > ITF_STEPS_MAX + 1;
 }
 
-if (recording) {
-  fill($("brand"), "Back to the report");
-  $("brand").setAttribute("href", recording.back);
-}
 modelChoice.onchange = () => {
   const card = cards.find(({ model }) => model === modelChoice.value);
-  if (card) visit(isFree() ? `?${card.query}` : `?model=${encodeURIComponent(card.model)}`);
+  if (card) visit(`?${card.query}`);
 };
 subjectChoice.onchange = () => subjectChoice.value
-  && visit(`?model=${encodeURIComponent(page.subject.about.model)}&${subjectChoice.value}${isFree() ? "&play=free" : ""}`);
+  && visit(`?model=${encodeURIComponent(page.subject.about.model)}&${subjectChoice.value}`);
 subscribe("subject", showSubject);
 subscribe("run", showLinks);

@@ -20,7 +20,6 @@ async function showFront() {
   fill($("tour-cards"), tours);
   // A summary says more than a bare name such as "t-connected".
   fill($("model-cards"), cards.map(({ model, heading, summary, query }) => (heading === model ? card(query, summary, `model ${model}`) : card(query, heading, summary))));
-  $("free-play-note").hidden = !cards.some(({ query }) => new URLSearchParams(query).has("play"));
   $("tours").hidden = !tours.length;
 }
 

@@ -59,7 +59,7 @@ function cell(log, old, index, epoch) {
 }
 
 /** @param {StateView} view */
-export function showLogs({ state, previous, isFree }) {
+export function showLogs({ state, previous }) {
   const [rows, oldRows] = [rowsOf(state), previous ? rowsOf(previous) : []];
   const epoch = state.panels.some(ballotOf) ? "ballot" : "term";
   $("logs").hidden = !rows.length;
@@ -87,5 +87,4 @@ export function showLogs({ state, previous, isFree }) {
   });
   const caption = h("caption", {}, "Thick border: known to be committed. Dashed: not on disk. Underlined: just changed.");
   fill($("logs"), h("table", {}, caption, h("thead", {}, head), h("tbody", {}, body)));
-  if (isFree) $("logs").scrollLeft = $("logs").scrollWidth;
 }

@@ -2,7 +2,6 @@
 
 import { load, move, moveInAddress, visit } from "./navigation.js";
 import { togglePlay } from "./play.js";
-import { recording } from "./source.js";
 import { advance } from "./steps.js";
 import { isOpen, page } from "./store.js";
 
@@ -40,5 +39,4 @@ addEventListener("click", (event) => {
 for (const button of document.querySelectorAll("dialog .close")) {
   button.addEventListener("click", () => button.closest("dialog")?.close());
 }
-document.body.classList.toggle("recorded", recording != null);
 load();

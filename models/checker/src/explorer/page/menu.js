@@ -2,7 +2,6 @@
 
 import { actionButton, beyondBounds, boundedActions, disabledActions, waitingTimers } from "./actions.js";
 import { $, h, refill } from "./dom.js";
-import { recording } from "./source.js";
 import { currentState, page, subscribe } from "./store.js";
 
 /** @type {{ key: string, contents: () => import("./dom.js").Child[] } | null} */
@@ -39,7 +38,6 @@ export const describeMessage = ({ from, to, words }) => `${words} from ${nameOf(
  * @param {(action: Action) => string} label
  */
 function choices(isWanted, label = ({ words }) => words) {
-  if (recording) return [];
   const enabled = currentState().next.filter((next) => next.number != null && isWanted(next));
   // A plain crash comes before the crashes that also lose messages.
   enabled.sort((one, other) => one.words.length - other.words.length);
@@ -67,7 +65,7 @@ export function messageMenu(message) {
   /** @param {"deliver" | "drop"} type */
   const offers = (type) => choices((action) => action.intervention?.type === type && isAbout(action, message), () => labels[type]);
   const deliveries = offers("deliver");
-  const undeliverable = !deliveries.length && !recording && disabledActions(["deliver"], whyUndeliverable(message));
+  const undeliverable = !deliveries.length && disabledActions(["deliver"], whyUndeliverable(message));
   return [h("h3", {}, describeMessage(message)), ...deliveries, undeliverable, ...offers("drop")];
 }
 
@@ -100,8 +98,8 @@ function showMenu() {
   const [menu, anchor] = [$("menu"), owner()?.getBoundingClientRect()];
   if (!shown || !anchor) return;
   const contents = shown.contents().filter(Boolean);
-  const isLoading = !page.bounds && !recording;
-  const why = recording ? "This run is recorded. Use the Explorer to take other actions." : "No action is available here.";
+  const isLoading = !page.bounds;
+  const why = "No action is available here.";
   refill(menu, contents, contents.length === 1 && !isLoading && h("p", { class: "why" }, why));
   menu.hidden = false;
   const left = anchor.left + anchor.width / 2 - menu.offsetWidth / 2;

@@ -2,7 +2,7 @@
 
 import { addressOfStop, fragmentOf, runOfFragment, selectionOf } from "./address.js";
 import { complain, newTickets, showLoading } from "./dom.js";
-import { ask, fetchRun, fetchSubject, fetchTour, nameModel, recording, refuseAddress, runUrl, sharedStates } from "./source.js";
+import { ask, fetchRun, fetchSubject, fetchTour, nameModel, refuseAddress, runUrl, sharedStates } from "./source.js";
 import { announce, isOpen, lastStep, page, subscribe } from "./store.js";
 
 /** Holding an arrow key must not request the bounds of every state. In milliseconds. */
@@ -42,7 +42,7 @@ export const addressOf = (fragment) => `${location.pathname}${page.query}${fragm
 
 /** @param {boolean} isBare Whether the URL has neither a query nor a fragment. */
 async function wantsFront(isBare) {
-  if (recording || !(isBare || location.search === "?front")) return false;
+  if (!isBare && location.search !== "?front") return false;
   /** @type {Front} */
   const front = await ask("/api/front");
   return isBare ? front.shows_cards : front.cards.length > 0;
@@ -58,9 +58,7 @@ async function prepare() {
       announce("front");
     };
   }
-  const [first] = recording?.runs ?? [];
-  if (first && !location.hash) history.replaceState(null, "", `?${first.query}#/steps/${first.numbers}`);
-  if (!recording) await nameModel();
+  await nameModel();
   const tour = await fetchTour(location.search);
   const startsTour = tour?.stops.length && (isBare || !location.hash);
   if (startsTour) history.replaceState(null, "", addressOfStop(tour.stops[0]));
@@ -70,7 +68,7 @@ async function prepare() {
   const opened = selection === page.selection && location.hash ? null : await fetchSubject(selection);
   const shown = wantedStep({ numbers, at });
   const known = selection === page.selection ? sharedStates(page.run, page, numbers) : [];
-  const run = await fetchRun(selection, { numbers, cycle }, shown, known);
+  const run = await fetchRun(selection, { numbers, cycle }, known);
   return () => {
     Object.assign(page, { selection, query, tour, run, numbers, cycle, at: shown, bounds: null });
     document.body.dataset.view = "model";
@@ -119,8 +117,6 @@ export function showStep(at) {
   if (!isOpen()) return;
   const step = Math.max(0, Math.min(at, lastStep()));
   history.replaceState(null, "", addressOf(fragmentOf(page, step)));
-  const { states } = page.run;
-  if (!states[step] || (step > 0 && !states[step - 1])) return load();
   Object.assign(page, { at: step, bounds: null });
   // The latest input wins, so a load that is under way is abandoned.
   loads();
@@ -138,7 +134,7 @@ export async function extend(actions, isWanted) {
   const [isLatest, longer] = [loads(), { numbers: [...page.numbers, ...actions], cycle: null }];
   const at = longer.numbers.length - 1;
   setLoading(false);
-  const run = await fetchRun(page.selection ?? "", longer, at, page.run.states);
+  const run = await fetchRun(page.selection ?? "", longer, page.run.states);
   if (!isLatest() || !isWanted()) return;
   Object.assign(page, longer, { run, at, bounds: null });
   history.replaceState(null, "", addressOf(fragmentOf(page)));
@@ -164,7 +160,7 @@ export const continued = (number) => fragmentOf({ numbers: [...page.numbers.slic
 export function requestBounds() {
   const isLatest = boundRequests();
   setTimeout(async () => {
-    if (recording || page.isPlaying || page.selection == null || !isLatest()) return;
+    if (page.isPlaying || page.selection == null || !isLatest()) return;
     const run = { numbers: page.numbers.slice(0, page.at + 1), cycle: null };
     // The page works without them, and the next step reports a lasting error.
     const bounds = await ask(runUrl("bounds", page.selection, run)).catch(() => []);

@@ -2,10 +2,10 @@
 
 import { showCards } from "./cards.js";
 import { showLogs } from "./logs.js";
-import { currentState, isFree, previousState, subscribe } from "./store.js";
+import { currentState, previousState, subscribe } from "./store.js";
 
 subscribe("step", () => {
-  const view = { state: currentState(), previous: previousState(), isFree: isFree() };
+  const view = { state: currentState(), previous: previousState() };
   showLogs(view);
   showCards(view);
 });

@@ -6,8 +6,7 @@ import { makesProgress } from "./findings.js";
 import { ballotOf } from "./logs.js";
 import { describeMessage, drawnMessages, hasLink, isAbout, linkMenu, messageMenu, openMenu, processMenu } from "./menu.js";
 import { placeMessages, placeProcesses } from "./placement.js";
-import { recording } from "./source.js";
-import { announce, currentState, isFree, isOpen, page, subscribe } from "./store.js";
+import { announce, currentState, isOpen, page, subscribe } from "./store.js";
 
 /** @typedef {import("./placement.js").Box} Box */
 
@@ -23,9 +22,7 @@ export function statusOf(panel) {
   if (term) return `${roleOf(panel)}, term ${headline(term)}`;
   const ballot = ballotOf(panel);
   if (ballot) return `${roleOf(panel)}, ballot ${headline(ballot)}`;
-  // In a long run, the finished transactions would hide the current one.
-  const current = panel.facts.filter(({ name }) => !isFree() || !["forgotten", "retired"].includes(name));
-  const facts = current.filter((fact) => !["", "nothing", "none"].includes(headline(fact)));
+  const facts = panel.facts.filter((fact) => !["", "nothing", "none"].includes(headline(fact)));
   const fact = facts.find(({ name }) => ["phase", ""].includes(name)) ?? facts.findLast(({ name }) => !/^(pending|timers|on disk)/.test(name));
   return fact ? `${fact.name} ${headline(fact)}`.trim() : "";
 }
@@ -143,7 +140,7 @@ function showPicture() {
   const panels = all.filter(({ around }) => !around);
   panels.push(...outsiders(panels.length));
   cluster.hidden = !scene && panels.length < 2;
-  $("hint").hidden = cluster.hidden || page.at > 0 || page.tour != null || recording != null;
+  $("hint").hidden = cluster.hidden || page.at > 0 || page.tour != null;
   if (cluster.hidden) return;
   const boxes = placeProcesses(panels.length, cluster.clientWidth, cluster.clientHeight);
   refill(cluster,

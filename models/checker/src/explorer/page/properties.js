@@ -22,13 +22,12 @@ const violation = (place) => (shouldHold(place) ? "violated" : "violated (expect
 
 /**
  * The step at which the run violates the property or is an example of it: the current step if
- * possible, and otherwise the first. Null in free play and in a report, which show no verdicts.
+ * possible, and otherwise the first. Null if there is none.
  * @param {number} place
  */
 function witnessStep(place) {
   /** @param {State} state */
   const isWitness = (state) => ["violated", "example"].includes(state.claims[place].standing);
-  if (!page.search) return null;
   const step = isWitness(currentState()) ? page.at : page.run.states.findIndex(isWitness);
   return step < 0 ? null : step;
 }

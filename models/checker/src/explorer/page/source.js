@@ -1,18 +1,8 @@
-// Fetches data from the server. A page of a report has no server, and reads its recording instead.
+// Fetches data from the server.
 
-import { selectionOf, writeRun } from "./address.js";
 import { $, complain, h } from "./dom.js";
 
 /** @typedef {import("./address.js").RunNumbers} RunNumbers */
-
-/** In free play, the page holds this many states before and after the current one. */
-const WINDOW = { before: 20, after: 10 };
-
-/** @param {string} selection */
-const selectsFreePlay = (selection) => new URLSearchParams(selection).has("play");
-
-/** @type {Recording | null} */
-export const recording = JSON.parse(document.getElementById("recording")?.textContent ?? "null");
 
 /**
  * @param {string} route
@@ -61,46 +51,12 @@ export async function ask(url, method = "GET") {
 
 /**
  * @param {string} selection
- * @param {RunNumbers} [run] Without it, any run of the selection.
- */
-function recorded(selection, run) {
-  const found = recording?.runs.find((it) => selectionOf(it.query) === selection && (!run || it.numbers === writeRun(run)));
-  if (!found) throw new Error("This report does not contain the run in the address.");
-  return found;
-}
-
-/**
- * @param {string} selection
- * @returns {Promise<[Subject, ModelParameters | null, Search | null]>}
+ * @returns {Promise<[Subject, ModelParameters | null, Search]>}
  */
 export async function fetchSubject(selection) {
-  if (recording) return [recorded(selection).subject, null, null];
   /** @param {string} route */
   const get = (route) => ask(apiUrl(route, selection));
-  return Promise.all([get("subject"), get("parameters"), selectsFreePlay(selection) ? null : get("search")]);
-}
-
-/**
- * The states of a run of free play around a step. The others are holes in the array.
- * @param {string} selection
- * @param {number[]} numbers
- * @param {number} at
- * @param {State[]} known
- * @returns {Promise<Run>}
- */
-async function fetchWindow(selection, numbers, at, known) {
-  const [first, last] = [Math.max(0, at - WINDOW.before), Math.min(at + WINDOW.after, numbers.length - 1)];
-  /** @type {State[]} */
-  const states = [];
-  let from = first;
-  for (; from < last && known[from]; from++) states[from] = known[from];
-  /** @type {RunWindow} */
-  const rest = await ask(runUrl("window", `${selection}&from=${from}`, { numbers: numbers.slice(0, last + 1), cycle: null }));
-  for (const state of rest.states) {
-    state.next.forEach((next, place) => (next.intervention = state.interventions[place]));
-    states[from++] = state;
-  }
-  return { states, first, initial_states: rest.initial_states };
+  return Promise.all([get("subject"), get("parameters"), get("search")]);
 }
 
 /**
@@ -126,19 +82,15 @@ function markRepetitions(states, numbers) {
 /**
  * @param {string} selection
  * @param {RunNumbers} numbers
- * @param {number} shown The step whose state the page needs.
  * @param {State[]} known The first states of this run, which the page already has.
  */
-export async function fetchRun(selection, numbers, shown, known) {
-  if (!recording && selectsFreePlay(selection)) return fetchWindow(selection, numbers.numbers, shown, known);
+export async function fetchRun(selection, numbers, known) {
   // A cycle changes the status of the properties in its states.
-  const from = recording || numbers.cycle != null ? 0 : Math.min(known.length, numbers.numbers.length - 1);
+  const from = numbers.cycle != null ? 0 : Math.min(known.length, numbers.numbers.length - 1);
   /** @param {string} route */
   const get = (route) => ask(runUrl(route, `${selection}&from=${from}`, numbers));
   /** @type {[Run, Picture[]]} */
-  const [run, pictures] = recording
-    ? [recorded(selection, numbers).run, recorded(selection, numbers).scenes]
-    : await Promise.all([get("run"), get("scenes")]);
+  const [run, pictures] = await Promise.all([get("run"), get("scenes")]);
   run.states.forEach((state, at) => {
     state.scene = pictures[at].scene;
     state.next.forEach((next, place) => (next.intervention = pictures[at].interventions[place]));
@@ -164,7 +116,7 @@ export async function nameModel() {
   const given = new URLSearchParams(location.search);
   if (given.has("model") || given.has("explore")) return;
   const { query } = await ask("/api/front");
-  // An instance, a mutant, a parameter or free play refers to the model on the command line.
+  // An instance, a mutant or a parameter refers to the model on the command line.
   const isNamed = given.has("instance") || given.has("mutant");
   const named = new URLSearchParams([...new URLSearchParams(query ?? "")].filter(([key]) => key === "model" || !isNamed));
   for (const [key, value] of new URLSearchParams(location.search)) named.set(key, value);
@@ -179,7 +131,6 @@ export async function nameModel() {
  * @param {{ width: number, colours: string }} look
  */
 export async function fetchDiagram(selection, run, look) {
-  if (recording) return recorded(selection, run).diagram;
   const query = `${selection}&width=${look.width}&colours=${look.colours}&missing=empty`;
   const response = await fetch(runUrl("diagram", query, run));
   return response.ok ? response.text() : null;
@@ -191,5 +142,5 @@ export async function fetchDiagram(selection, run, look) {
  */
 export async function fetchTour(query) {
   if (!new URLSearchParams(query).has("tour")) return null;
-  return recording ? recording.tour : ask(apiUrl("tour", query));
+  return ask(apiUrl("tour", query));
 }

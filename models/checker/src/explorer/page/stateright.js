@@ -55,7 +55,7 @@ async function showAddress() {
       showLoading(true);
       const { numbers } = readAddress();
       const known = shown ? sharedStates(shown.run, shown.numbers, numbers.numbers) : [];
-      const run = await fetchRun(selection(), numbers, 0, known);
+      const run = await fetchRun(selection(), numbers, known);
       if (!isLatest()) return;
       shown = { numbers, run, steps: stepsOf(run, numbers, subject), diagram: null };
       app().farthestStep(shown.steps.at(-1));
@@ -97,7 +97,7 @@ function showSelected() {
   for (const id of ["panels", "surroundings"]) $(id).hidden = !hasCards;
   /** @type {HTMLElement} */ (diagramBox().nextElementSibling).hidden = hasCards && !app().isCompleteState();
   if (!state) return;
-  const view = { state, previous: run.states[at - 1] ?? null, isFree: false };
+  const view = { state, previous: run.states[at - 1] ?? null };
   showLogs(view);
   showCards(view);
   showViolation();

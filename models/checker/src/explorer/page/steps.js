@@ -4,31 +4,25 @@ import { fragmentOf } from "./address.js";
 import { $, fill, h, refill, reveal, setAvailable } from "./dom.js";
 import { mainViolation } from "./findings.js";
 import { move, visit } from "./navigation.js";
-import { recording } from "./source.js";
 import { currentState, lastStep, page, subscribe } from "./store.js";
 import { isInTour, turnTour } from "./tour.js";
-
-/** @param {string} event */
-const isOverflow = (event) => event.endsWith("the link is full");
 
 /**
  * @param {State} state
  * @param {number} at
  */
 function stepItem(state, at) {
-  const lost = (state.events ?? []).filter(isOverflow).length;
-  const overflow = lost > 0 && h("span", { class: "overflow" }, `a full link loses ${lost === 1 ? "a message" : `${lost} messages`}`);
   const violation = mainViolation(page.run, page.subject);
   const ending = violation?.step === at && h("span", { class: "ending" }, `✗ violates “${page.subject.claims[violation.claim].title}”`);
   const button = h("button", { "data-at": at, "data-key": at, onclick: () => move(at) },
     h("span", { class: "number" }, at > 0 && String(at)),
-    h("span", {}, state.action?.words ?? "start", overflow, ending));
+    h("span", {}, state.action?.words ?? "start", ending));
   return h("li", {}, button);
 }
 
 function initialStates() {
   const total = page.run.initial_states;
-  if (total < 2 || recording) return null;
+  if (total < 2) return null;
   const options = Array.from({ length: total }, (_, start) =>
     h("option", { value: start, selected: start === page.numbers[0] }, `${start + 1} of ${total}`));
   const select = h("select", { "data-key": "initial" }, options);
@@ -53,18 +47,11 @@ function fairnessNote(loops) {
 }
 
 function showSteps() {
-  const { states, first = 0 } = page.run;
-  const items = states.map(stepItem).slice(first);
+  const items = page.run.states.map(stepItem);
   const cycle = items.splice((page.run.cycle ?? lastStep()) + 1);
   const bracket = cycle.length > 0
     && h("li", { class: "cycle" }, h("p", {}, "these steps repeat forever"), h("ol", { class: "steps" }, cycle));
-  /**
-   * @param {string} label
-   * @param {number} at
-   */
-  const more = (label, at) => at >= 0 && at <= lastStep() && h("button", { "data-key": label, onclick: () => move(at) }, label);
-  refill($("steps"), initialStates(), more("earlier steps", first - 1), h("ol", { class: "steps" }, items, bracket),
-    more("later steps", states.length), fairnessNote(cycle.length > 0));
+  refill($("steps"), initialStates(), h("ol", { class: "steps" }, items, bracket), fairnessNote(cycle.length > 0));
 }
 
 function showCurrentStep() {
@@ -78,8 +65,7 @@ function showCurrentStep() {
   setAvailable("forward", page.at < lastStep() || isInTour());
   setAvailable("last", page.at < lastStep());
   const { action, events = [] } = currentState();
-  const sorted = [...events.filter(isOverflow), ...events.filter((event) => !isOverflow(event))];
-  const items = sorted.map((event) => h("li", { class: isOverflow(event) && "overflow" }, event));
+  const items = events.map((event) => h("li", {}, event));
   fill($("events"), h("b", {}, action ? `${page.at}. ${action.words}` : "The initial state"), items.length > 0 && h("ul", {}, items));
 }
 

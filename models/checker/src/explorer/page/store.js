@@ -24,7 +24,6 @@ export const page = {
 export const currentState = () => page.run.states[page.at];
 export const previousState = () => (page.at ? page.run.states[page.at - 1] : null);
 export const lastStep = () => page.numbers.length - 1;
-export const isFree = () => page.parameters?.free_play != null;
 export const isOpen = () => page.selection != null && page.run.states.length > 0;
 
 /** @typedef {"front" | "subject" | "run" | "step" | "bounds" | "search" | "user"} Topic */

@@ -30,7 +30,6 @@ pub(super) fn sequence(names: &[String], run: &ReadRun) -> Sequence {
     let mut builder = Builder {
         names,
         sequence: Sequence {
-            has_application: false,
             lanes: names[..lanes(names, run)].to_vec(),
             beats: Vec::new(),
             flights: Vec::new(),

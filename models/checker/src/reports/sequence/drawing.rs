@@ -19,9 +19,9 @@ const LINE: i32 = 15;
 const MARGIN: i32 = 10;
 /// The vertical gap between rows of the diagram. Arrows slope down across it.
 const GAP: i32 = 14;
-/// The x coordinate of the clients' lifeline, which is labelled "application".
-const APPLICATION: i32 = 66;
-/// The minimum distance from the clients' lifeline to the first process's lifeline.
+/// The width of the column that has the steps' numbers.
+const GUTTER: i32 = 66;
+/// The minimum distance from that column to the first lifeline.
 const FIRST: i32 = 50;
 /// The left and right margin.
 const SIDE: i32 = 12;
@@ -79,7 +79,7 @@ impl<'a> Layout<'a> {
         let names = sequence.lanes.iter().map(|name| self::width(name) + 8);
         let widest = names.max().unwrap_or(0);
         // A name is centred on its lane, so the outer lanes need room for half a name.
-        let (left, right) = ((APPLICATION + FIRST).max(widest / 2), widest / 2);
+        let (left, right) = ((GUTTER + FIRST).max(widest / 2), widest / 2);
         let width = i32::from(width).max(WIDTH_MIN.max(left + count * SIDE + right));
         // Limit the spacing so that the last lifeline stays inside the right margin. That lifeline
         // is at `left + (count - 3/4) * apart`.
@@ -126,14 +126,14 @@ impl<'a> Layout<'a> {
         layout
     }
 
-    /// Wraps the label of a global event, such as a partition, to the diagram's width.
+    /// Wraps the label of a global event, such as stabilisation, to the diagram's width.
     fn label(&self, turning_point: &TurningPoint) -> Vec<String> {
-        let room = (self.width - SIDE - APPLICATION - INDENT) * 10 / CHARACTER;
+        let room = (self.width - SIDE - GUTTER - INDENT) * 10 / CHARACTER;
         wrapped(&turning_point.text(), room.unsigned_abs() as usize)
     }
 
     fn is_left(&self, lane: usize) -> bool {
-        self.lanes[lane] > (self.width + APPLICATION) / 2
+        self.lanes[lane] > (self.width + GUTTER) / 2
     }
 
     /// The x coordinate at which a lane's text is anchored, and the available width in characters.
@@ -141,7 +141,7 @@ impl<'a> Layout<'a> {
         let (x, room) = match self.is_left(lane) {
             true => (
                 self.lanes[lane] - indent,
-                self.lanes[lane] - indent - APPLICATION,
+                self.lanes[lane] - indent - GUTTER,
             ),
             false => {
                 let x = self.lanes[lane] + indent;
@@ -175,7 +175,7 @@ impl Sequence {
     /// Draws the diagram as an SVG element that is about `width` pixels wide.
     pub fn draw(&self, width: u16, colours: Colours) -> String {
         let layout = Layout::new(self, width);
-        let (legend, height) = legend(&layout, self.has_application);
+        let (legend, height) = legend(&layout);
         let mut svg = Svg::default();
         svg.open(
             "svg",
@@ -207,20 +207,9 @@ impl Sequence {
 
     fn draw_lanes(&self, svg: &mut Svg, layout: &Layout<'_>) {
         let (top, foot) = (layout.top, layout.bottom);
-        if self.has_application {
-            let application = "quorate-name quorate-request-text";
-            svg.words(application, (APPLICATION - 14, 12), "application");
-            svg.line(
-                "quorate-application",
-                (APPLICATION, top),
-                (APPLICATION, foot),
-            );
-        }
         let levels = usize::try_from((top - 26) / LINE).expect("at least one");
         for (number, (lane, &x)) in self.lanes.iter().zip(&layout.lanes).enumerate() {
             let level = i32::try_from(number % levels).expect("few levels");
-            // Process names start one line down, because the top line holds the label
-            // "application".
             svg.words("quorate-name", (x, 12 + (level + 1) * LINE), lane);
             let mut y = top;
             for outage in self.outages.iter().filter(|o| o.lane == number) {
@@ -288,19 +277,13 @@ fn draw_mark(svg: &mut Svg, at: Point, band: Band, mark: Mark) {
     }
     match mark {
         Mark::Delivery => {}
-        Mark::Request => {
-            let (from, to) = ((APPLICATION, band.top), (x - 4, band.top));
-            svg.line("quorate-request", from, to);
-            svg.head("quorate-request-head", from, to);
-        }
         Mark::Timeout => svg.clock("quorate-timeout", at),
-        Mark::Flush => svg.disk("quorate-flush", at, 7),
         Mark::Crash => svg.cross("quorate-crash", at, 8),
         Mark::Recovery => svg.ring("quorate-recovery", at, 7),
     }
 }
 
-/// Draws a global event, such as a partition, as a labelled line across the diagram.
+/// Draws a global event, such as stabilisation, as a labelled line across the diagram.
 fn draw_turning_point(
     svg: &mut Svg,
     layout: &Layout<'_>,
@@ -308,18 +291,16 @@ fn draw_turning_point(
     turning_point: &TurningPoint,
 ) {
     let class = match turning_point {
-        TurningPoint::Partition(_) => "quorate-partition",
-        TurningPoint::Healing => "quorate-healing",
         TurningPoint::Stabilisation => "quorate-stabilisation",
         TurningPoint::Cycle => "quorate-cycle",
         TurningPoint::DeadEnd => "quorate-dead-end",
     };
-    let (left, right) = (APPLICATION - 20, layout.width - SIDE);
+    let (left, right) = (GUTTER - 20, layout.width - SIDE);
     let above = band.first - LINE * 2 / 3;
     svg.line(class, (left, above), (right, above));
     let text = format!("{class}-text");
     for (row, line) in (0..).zip(layout.label(turning_point)) {
-        let at = (APPLICATION + INDENT, band.first + row * LINE);
+        let at = (GUTTER + INDENT, band.first + row * LINE);
         svg.words(&text, at, &line);
     }
 }
@@ -337,7 +318,6 @@ fn draw_flight(svg: &mut Svg, layout: &Layout<'_>, flight: &Flight) {
             let x = layout.beside(flight.from, flight.to);
             ("quorate-drop", (x, layout.bands[beat].top))
         }
-        End::LostAtOnce | End::Spent => return,
     };
     svg.open("g", &[]);
     svg.text("title", &[], &flight.text);
@@ -355,7 +335,7 @@ fn draw_flight(svg: &mut Svg, layout: &Layout<'_>, flight: &Flight) {
     };
     match flight.end {
         End::Delivered(_) => svg.head("quorate-head", comes_from, end),
-        End::Lost(_) | End::LostAtOnce | End::Spent => svg.cross("quorate-drop-end", end, 5),
+        End::Lost(_) => svg.cross("quorate-drop-end", end, 5),
     }
     svg.close("g");
 }
@@ -366,39 +346,20 @@ fn draw_line(svg: &mut Svg, lane: i32, is_left: bool, placed: &Placed<'_>) {
     let shape = (lane + side * (INDENT + 4), at.1);
     let class = match line.kind {
         LineKind::Heading(Mark::Delivery) => "quorate-message-text",
-        LineKind::Heading(Mark::Request) => "quorate-request-text",
         LineKind::Heading(Mark::Timeout) => "quorate-timeout-text",
-        LineKind::Heading(Mark::Flush) => "quorate-durable-text",
         LineKind::Heading(Mark::Crash) => "quorate-crash-text",
         LineKind::Heading(Mark::Recovery) => "quorate-recovery-text",
         LineKind::Durable => {
             svg.disk("quorate-durable", shape, 4);
             "quorate-durable-text"
         }
-        LineKind::Written => {
-            svg.disk("quorate-written", shape, 4);
-            "quorate-written-text"
-        }
         LineKind::Lost => {
             svg.cross("quorate-lost", shape, 3);
             "quorate-lost-text"
         }
-        LineKind::Told => {
-            let (class, text) = told(&line.text);
-            svg.told(class, shape);
-            text
-        }
         LineKind::InFlight => {
             in_flight(svg, shape);
             "quorate-in-flight-text"
-        }
-        LineKind::Spent => {
-            svg.ring("quorate-spent", shape, 3);
-            "quorate-spent-text"
-        }
-        LineKind::HeldBack => {
-            held_back(svg, shape);
-            "quorate-held-back-text"
         }
     };
     let class = match is_left {
@@ -416,33 +377,14 @@ fn in_flight(svg: &mut Svg, (x, y): Point) {
     svg.head("quorate-in-flight-head", (x - 7, y), (x + 7, y));
 }
 
-/// Draws a pause symbol, the icon for an effect that waits for a disk write.
-fn held_back(svg: &mut Svg, (x, y): Point) {
-    svg.path(
-        "quorate-held-back",
-        &format!("M{} {}v8M{} {}v8", x - 2, y - 4, x + 3, y - 4),
-    );
-}
-
-/// Returns two CSS classes for the output `text`: one for its icon, and one for its label.
-fn told(text: &str) -> (&'static str, &'static str) {
-    if text.contains("Commit") {
-        ("quorate-commit", "quorate-commit-text")
-    } else if text.contains("Abort") {
-        ("quorate-abort", "quorate-abort-text")
-    } else {
-        ("quorate-told", "quorate-told-text")
-    }
-}
-
 /// Draws an icon at a point.
 type Shape = fn(&mut Svg, Point);
 /// The position, text and icon of a legend entry.
 type Entry = (Point, &'static str, Shape);
 
 /// Returns the legend's entries, and the height of the whole diagram including the legend.
-fn legend(layout: &Layout<'_>, has_application: bool) -> (Vec<Entry>, i32) {
-    let entries: [(&str, Shape); 11] = [
+fn legend(layout: &Layout<'_>) -> (Vec<Entry>, i32) {
+    let entries: [(&str, Shape); 7] = [
         ("message", |svg, (x, y)| {
             svg.line("quorate-message", (x - 9, y), (x + 7, y));
             svg.head("quorate-head", (x - 9, y), (x + 9, y));
@@ -452,34 +394,14 @@ fn legend(layout: &Layout<'_>, has_application: bool) -> (Vec<Entry>, i32) {
             svg.line("quorate-drop", (x - 12, y), (x + 4, y));
             svg.cross("quorate-drop-end", (x + 4, y), 5);
         }),
-        ("in flight but obsolete (has no effect)", |svg, at| {
-            svg.ring("quorate-spent", at, 3);
-        }),
-        ("held back until a record is on disk", held_back),
         ("crash", |svg, at| svg.cross("quorate-crash", at, 6)),
         ("recovery", |svg, at| svg.ring("quorate-recovery", at, 6)),
         ("timer", |svg, at| svg.clock("quorate-timeout", at)),
-        ("writing", |svg, at| svg.disk("quorate-written", at, 5)),
         ("on disk", |svg, at| svg.disk("quorate-flush", at, 5)),
-        ("output to the application", |svg, at| {
-            svg.told("quorate-told", at)
-        }),
     ];
     let (mut x, mut y) = (SIDE + 12, layout.bottom + 22);
     let mut placed = Vec::new();
-    let of_actors = [
-        "message",
-        "in flight",
-        "lost",
-        "crash",
-        "recovery",
-        "timer",
-        "on disk",
-    ];
     for (text, shape) in entries {
-        if !has_application && !of_actors.contains(&text) {
-            continue;
-        }
         let space = 16 + width(text);
         if x + space > layout.width - SIDE && x > SIDE + 12 {
             (x, y) = (SIDE + 12, y + 20);

@@ -14,9 +14,6 @@ pub use title::with_title;
 /// Both are numbered from 0.
 #[derive(Debug)]
 pub struct Sequence {
-    /// True if the diagram has a lifeline for the application that submits requests to the
-    /// processes. False for an `ActorModel`, whose diagram also has a shorter legend.
-    pub has_application: bool,
     /// The processes' names.
     pub lanes: Vec<String>,
     pub beats: Vec<Beat>,
@@ -36,17 +33,13 @@ pub struct Beat {
     /// The event that caused the process to act.
     pub mark: Option<Mark>,
     pub lines: Vec<Line>,
-    /// The global event that this row shows, if any, such as a partition.
+    /// The global event that this row shows, if any, such as stabilisation.
     pub turning_point: Option<TurningPoint>,
 }
 
 /// An event that affects all processes from this point on.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum TurningPoint {
-    /// The network partitions. The string describes the sides of the partition.
-    Partition(String),
-    /// The partition heals.
-    Healing,
     /// The system stabilises, so no further fault occurs.
     Stabilisation,
     /// The steps from here on are repeated forever.
@@ -59,9 +52,7 @@ pub enum TurningPoint {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Mark {
     Delivery,
-    Request,
     Timeout,
-    Flush,
     Crash,
     Recovery,
 }
@@ -80,18 +71,10 @@ pub enum LineKind {
     Heading(Mark),
     /// A record has reached the disk.
     Durable,
-    /// A record is being written to disk, and is not yet durable.
-    Written,
     /// A record or a message was lost.
     Lost,
-    /// The process outputs something to the application.
-    Told,
     /// A message is still on its way.
     InFlight,
-    /// A message was never received, and can no longer have an effect.
-    Spent,
-    /// A message or an output is held back until a record is on disk.
-    HeldBack,
 }
 
 /// The arrow of one message.
@@ -110,13 +93,8 @@ pub struct Flight {
 pub enum End {
     /// The message was received in the diagram row with this index.
     Delivered(usize),
-    /// The message was lost in the diagram row with this index. Either the network dropped it, or
-    /// its sender crashed.
+    /// The message was lost in the diagram row with this index.
     Lost(usize),
-    /// The message was lost as it was sent.
-    LostAtOnce,
-    /// The model discarded the message, because it can no longer have an effect.
-    Spent,
 }
 
 /// An interval during which a process was down.
@@ -131,8 +109,6 @@ pub struct Outage {
 impl TurningPoint {
     fn text(&self) -> String {
         match self {
-            Self::Partition(sides) => format!("partition: {sides}"),
-            Self::Healing => "the partition heals".to_owned(),
             Self::Stabilisation => "the system stabilises: no more faults".to_owned(),
             Self::Cycle => "the steps below repeat forever".to_owned(),
             Self::DeadEnd => "the run stutters forever".to_owned(),

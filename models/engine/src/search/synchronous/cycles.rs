@@ -1,11 +1,11 @@
-//! Finds fair cycles in a strongly connected component, and builds counterexamples from them.
+//! Finds cycles in a strongly connected component, and builds counterexamples from them.
 
 use std::collections::VecDeque;
 
-use foldhash::{HashMap, HashSet};
+use foldhash::HashMap;
 use itertools::Itertools;
 
-use super::tarjan::{Class, Component, Edge, Node, components};
+use super::tarjan::{Component, Edge, Node, components};
 
 /// A run, which is infinite if `cycle` is set.
 #[derive(Clone, Debug)]
@@ -14,8 +14,6 @@ pub struct Trace {
     pub states: Vec<Node>,
     /// The number of steps before the cycle.
     pub cycle: Option<usize>,
-    /// For each step of the cycle, the fairness assumption that covers the step, if any.
-    pub classes: Vec<Option<Class>>,
 }
 
 /// A subgraph of a strongly connected component.
@@ -42,7 +40,7 @@ impl Part {
         Self::new(component, members.collect(), |_| true)
     }
 
-    pub fn edges(&self) -> impl Iterator<Item = &Edge> + Clone {
+    pub fn edges(&self) -> impl Iterator<Item = &Edge> {
         self.edges.iter().flatten().map(|(_, edge)| edge)
     }
 
@@ -54,39 +52,7 @@ impl Part {
         parts
     }
 
-    /// Finds a strongly connected subgraph in which a fair run can stay forever. At least one node
-    /// of the subgraph must satisfy `is_wanted`.
-    pub fn fair(
-        &self,
-        component: &Component<'_>,
-        is_wanted: &dyn Fn(usize) -> bool,
-    ) -> Option<Self> {
-        let mut open = self.split();
-        while let Some(members) = open.pop() {
-            let part = Self::of(component, members.into_iter());
-            if part.edges().next().is_none() || !part.members.iter().any(|it| is_wanted(*it)) {
-                continue;
-            }
-            // Symmetry reduction may rename the processes along an edge, which can change
-            // `class.action`. If any edge here does so, compare only `class.kind`.
-            let classes = part.edges().filter_map(|edge| edge.class);
-            let is_renamed = classes.clone().any(|class| class.permutes);
-            let name = |class: Class| (class.kind, (!is_renamed).then_some(class.action));
-            let taken: HashSet<_> = classes.map(name).collect();
-            let is_served = |member: &usize| {
-                let mut enabled = component.edges(*member).iter().filter_map(|it| it.class);
-                enabled.all(|class| taken.contains(&name(class)))
-            };
-            if part.members.iter().all(is_served) {
-                return Some(part);
-            }
-            open.extend(Self::of(component, part.members.into_iter().filter(is_served)).split());
-        }
-        None
-    }
-
-    /// Returns a run to `member`, followed by a fair cycle back to `member`. If an action in this
-    /// subgraph has a fairness assumption (`Edge::class`), the cycle takes it at least once.
+    /// Returns a run to `member`, followed by a shortest cycle back to `member`.
     ///
     /// This subgraph must be strongly connected.
     pub fn lasso(&self, component: &Component<'_>, member: usize) -> Trace {
@@ -94,29 +60,15 @@ impl Part {
         let whole = Self::of(component, 0..component.size());
         states.extend(whole.way(0, member).iter().map(|edge| edge.to));
         let first = self.members.iter().position(|it| *it == member);
-        let (first, mut cycle) = (first.expect("it is a member"), Vec::<Edge>::new());
-        let action = |edge: &Edge| edge.class.map(|class| (class.kind, class.action));
-        let mut at = first;
-        for (from, edges) in self.edges.iter().enumerate() {
-            for (to, edge) in edges.iter().filter(|(_, edge)| edge.class.is_some()) {
-                if cycle.iter().all(|taken| action(taken) != action(edge)) {
-                    cycle.extend(self.way(at, from).into_iter().chain([*edge]));
-                    at = *to;
-                }
-            }
-        }
-        cycle.extend(self.way(at, first));
-        if cycle.is_empty() {
-            let ways = self.edges[first].iter();
-            let ways = ways.map(|(to, edge)| [vec![*edge], self.way(*to, first)].concat());
-            cycle = ways.min_by_key(Vec::len).expect("the part has a cycle");
-        }
+        let first = first.expect("it is a member");
+        let ways = self.edges[first].iter();
+        let ways = ways.map(|(to, edge)| [vec![*edge], self.way(*to, first)].concat());
+        let cycle = ways.min_by_key(Vec::len).expect("the part has a cycle");
         let begins = states.len() - 1;
         states.extend(cycle.iter().map(|edge| edge.to));
         Trace {
             states,
             cycle: Some(begins),
-            classes: cycle.iter().map(|edge| edge.class).collect(),
         }
     }
 

@@ -7,11 +7,7 @@
 //!   trigger) stays true until Q (the goal) holds. `docs/evidence/reductions.md` has the full list.
 //! * **Check:** `cascades` tests that the network drains. The caller checks bounds and triggers.
 //!
-//! The search assumes strong fairness, which applies to groups of actions (see [`Class`]). If some
-//! state of a cycle enables an action of a group, the cycle is fair only if it takes an action of
-//! that group. Timers that fire in round-robin order are already fair, so they need no group.
-//!
-//! This module is public for `quorate-system`, and may change in any release.
+//! Timers fire in round-robin order, so every cycle is fair.
 
 pub mod cascades;
 mod cycles;
@@ -21,8 +17,8 @@ mod tests;
 
 use cycles::Part;
 pub use cycles::Trace;
-pub use tarjan::{Class, Edge, Node};
 use tarjan::{Component, Digraph, Tarjan};
+pub use tarjan::{Edge, Node};
 
 /// One bit for each property.
 pub type Mask = u64;
@@ -61,40 +57,13 @@ pub trait Synchronous {
     }
 }
 
-/// The worst-case number of timeouts until a liveness goal holds.
-///
-/// Fairness can force a run to leave a cycle, but does not say how soon. The count therefore omits
-/// a timeout that lies on a cycle and is subject to fairness.
-#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
-pub struct Wait {
-    /// The most timeouts that fire before the goal holds, or `u16::MAX` if there is no bound.
-    pub timeouts: u16,
-    /// The number of timeouts that start an election campaign.
-    pub campaigns: u16,
-}
-
-impl Wait {
-    /// Returns the maximum of each field. If one argument is `None`, returns the other.
-    pub fn longer(one: Option<Self>, other: Option<Self>) -> Option<Self> {
-        let both = one.zip(other).map(|(one, other)| Self {
-            timeouts: one.timeouts.max(other.timeouts),
-            campaigns: one.campaigns.max(other.campaigns),
-        });
-        both.or(one).or(other)
-    }
-
-    fn after(self, edge: &Edge) -> Self {
-        Self {
-            timeouts: self.timeouts.saturating_add(edge.is_timeout.into()),
-            campaigns: self.campaigns.saturating_add(edge.is_campaign.into()),
-        }
-    }
-}
+/// The most timeouts that fire before a liveness goal holds, or `u16::MAX` if there is no bound.
+pub type Wait = u16;
 
 /// The result for one property so far.
 #[derive(Clone, Debug, Default)]
 pub struct Finding {
-    /// A fair run that violates the property.
+    /// A run that violates the property.
     pub violation: Option<Trace>,
     /// The longest wait for the goal, or `None` if no run has to wait for it.
     pub wait: Option<Wait>,
@@ -157,7 +126,6 @@ impl SynchronousSearch {
                 Trace {
                     states,
                     cycle: None,
-                    classes: Vec::new(),
                 },
             )
         })
@@ -225,29 +193,30 @@ impl<S: Synchronous> Judge<'_, S> {
         if !is_pending && self.is_leads_to(property) {
             return;
         }
-        let least = is_pending.then(Wait::default);
+        let least = is_pending.then_some(0);
         let (mut wait, mut is_endless) = (least, false);
         for edge in members.iter().flat_map(|it| component.edges(*it)) {
             match component.member(edge.to) {
                 Some(to) if members.binary_search(&to).is_ok() => {
-                    is_endless |= edge.is_timeout && edge.class.is_none();
+                    is_endless |= edge.is_timeout;
                 }
                 _ => {
                     let later = self.wait(edge.to, property).or(least);
-                    wait = Wait::longer(wait, later.map(|later| later.after(edge)));
+                    let timeouts = Wait::from(edge.is_timeout);
+                    wait = wait.max(later.map(|later| later.saturating_add(timeouts)));
                 }
             }
         }
-        // `is_endless` means that a cycle contains a timeout that is not subject to fairness. A run
-        // can fire that timeout any number of times before reaching the goal.
+        // `is_endless` means that a cycle contains a timeout. A run can fire that timeout any
+        // number of times before reaching the goal.
         if let Some(wait) = wait.as_mut().filter(|_| is_endless) {
-            wait.timeouts = u16::MAX;
+            *wait = Wait::MAX;
         }
         for &member in members {
             *self.wait(component.node(member), property) = wait;
         }
         let most = &mut self.found.properties[property].wait;
-        *most = Wait::longer(*most, wait);
+        *most = wait.max(*most);
     }
 
     /// Checks a strongly connected component that is a single state without a self-loop. If the
@@ -260,12 +229,11 @@ impl<S: Synchronous> Judge<'_, S> {
             Trace {
                 cycle: Some(states.len() - 1),
                 states,
-                classes: Vec::new(),
             }
         })
     }
 
-    /// Looks for a fair cycle that violates `property`.
+    /// Looks for a cycle that violates `property`.
     ///
     /// A cycle violates "P leads to Q" if P is true and Q is false in all of its states. A cycle
     /// violates "eventually always Q" if Q is false in at least one of its states.
@@ -274,9 +242,13 @@ impl<S: Synchronous> Judge<'_, S> {
         let members =
             (0..component.size()).filter(|it| !self.is_leads_to(property) || is_pending(*it));
         let part = Part::of(component, members);
-        if let Some(fair) = part.fair(component, &is_pending) {
-            let member = fair.members.iter().copied().find(|it| is_pending(*it));
-            return Some(fair.lasso(component, member.expect("a member is wanted")));
+        for members in part.split().into_iter().rev() {
+            let cyclic = Part::of(component, members.into_iter());
+            if cyclic.edges().next().is_some()
+                && let Some(member) = cyclic.members.iter().find(|it| is_pending(**it))
+            {
+                return Some(cyclic.lasso(component, *member));
+            }
         }
         for mut members in part.split() {
             members.sort_unstable();

@@ -14,35 +14,6 @@ pub struct Edge {
     pub to: Node,
     /// Whether the step is a timeout. Timeouts fire only when the network is empty.
     pub is_timeout: bool,
-    /// Whether the step is a timeout that starts an election campaign.
-    pub is_campaign: bool,
-    /// The step's fairness class. `None` if the step needs no fairness assumption, because it
-    /// cannot be postponed forever.
-    pub class: Option<Class>,
-}
-
-impl Edge {
-    /// Creates a step that has no fairness class and starts no election campaign.
-    pub fn plain(to: Node, is_timeout: bool) -> Self {
-        Self {
-            to,
-            is_timeout,
-            is_campaign: false,
-            class: None,
-        }
-    }
-}
-
-/// A fairness class: edges with the same class count as the same action for fairness. Fairness is
-/// strong, so an action that is enabled infinitely often must be taken.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub struct Class {
-    /// The kind of action. It stays the same when symmetry reduction permutes the process ids.
-    pub kind: u8,
-    /// Distinguishes actions of the same kind. It may change when the process ids are permuted.
-    pub action: u64,
-    /// Whether symmetry reduction permuted the process ids to make the edge's target canonical.
-    pub permutes: bool,
 }
 
 pub trait Target {
@@ -205,7 +176,10 @@ pub fn components(successors: &[Vec<usize>]) -> Vec<Vec<usize>> {
 
         fn edges(&mut self, node: Node, _: usize, edges: &mut Vec<Edge>) -> Result<(), Infallible> {
             let targets = self.0[node as usize].iter();
-            edges.extend(targets.map(|to| Edge::plain(*to as Node, false)));
+            edges.extend(targets.map(|to| Edge {
+                to: *to as Node,
+                is_timeout: false,
+            }));
             Ok(())
         }
 

@@ -24,11 +24,11 @@ use super::ids::Cache;
 use super::ids::table::Id;
 use super::plan::{Plan, mask};
 use super::verdicts::findings::{Finding, Method, Origin, Stabilised};
+use crate::search::actors::asynchronous::subsumption::Number;
 use crate::search::distinct::lock;
 use crate::search::monitor::Monitor;
-use crate::search::short::Short;
-use crate::search::actors::asynchronous::subsumption::Number;
 use crate::search::parallel::map_chunks;
+use crate::search::short::Short;
 use crate::search::synchronous::{Mask, Stop, each};
 
 mod configurations;
@@ -134,7 +134,7 @@ impl Search {
         match (&self.timers, method) {
             (Timers::Timed(timed), Method::Liveness(own)) => timed.worst(own),
             (Timers::InTurns(turns), Method::Liveness(own)) => {
-                (turns.search.found.properties[own].wait).map(|it| it.timeouts.into())
+                (turns.search.found.properties[own].wait).map(|it| it.into())
             }
             _ => None,
         }

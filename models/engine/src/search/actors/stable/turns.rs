@@ -91,7 +91,7 @@ impl Turns {
             (_, Some((Stop::Grows, trace, origin))) => {
                 Finding::Open(GROWS.to_owned(), Some((origin, trace)))
             }
-            _ => Finding::Absent(wait.map(|it| Within::Timeouts(it.timeouts))),
+            _ => Finding::Absent(wait.map(Within::Timeouts)),
         };
         let mut stepping = Stepping(&mut self.states, context);
         finding.map(|(origin, trace)| {
@@ -189,7 +189,7 @@ impl Synchronous for Stepping<'_, '_> {
         }
         self.successors(state, |(_, input), to| {
             let is_timeout = matches!(input, Input::Timeout(_));
-            steps.push(Edge::plain(to, is_timeout));
+            steps.push(Edge { to, is_timeout });
         });
         Ok(())
     }

@@ -1,8 +1,8 @@
 //! Defines a search's result for one property.
 
+use crate::search::actors::asynchronous::subsumption::Number;
 use crate::search::actors::ids::Event;
 use crate::search::actors::model::span::Ticks;
-use crate::search::actors::asynchronous::subsumption::Number;
 
 pub const GROWS: &str = "After stabilisation, this run keeps reaching new states. If it ends, a \
                          higher --memory follows it further, unless it has more than 256 messages \
