@@ -395,12 +395,14 @@ property, the steps are counted until the run repeats or misses its deadline.
 const EPILOGUE: &str = "
 ## Not a bug
 
-Five servers form a star: the first is connected to all the others, which are not connected to each other. If the first
+Four servers form a star: the first is connected to all the others, which are not connected to each other. If the first
 server's log is behind, correct Raft never elects a leader, with or without Pre-Vote. The other servers refuse to vote
-for the first, and each of them can get only two of five votes. Ng, Haridi and Carbone call this the *constrained
+for the first, and each of them can get only two of four votes. Ng, Haridi and Carbone call this the *constrained
 election* (*Omni-Paxos*, EuroSys 2023).
 
 ```sh
-cargo catalogue check multi-paxos --instance star  # Multi-Paxos commits in a star of four
+cargo actors check raft --servers 4 --terms 1 --commands 0 --pre-vote --check-quorum \\
+    --broken-links 2-3,2-4,3-4 --early-safety --lost-writes none --property office  # exit status 1; no server leads
+cargo catalogue check multi-paxos --instance star  # Multi-Paxos commits in the same star
 ```
 ";
