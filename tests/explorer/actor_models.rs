@@ -6,13 +6,12 @@ use quorate_actors::{paxos, raft, two_phase_commit};
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::MutantSummary;
 use quorate_checker::explorer::{About, Opened, Site};
-use quorate_models::catalogue::model;
 use quorate_test_support::Text;
 
 use super::browser::Result;
-use super::{Page, Test, TwoPhaseCommit};
+use super::{Page, Test};
 
-pub const TESTS: &[(&str, Test<TwoPhaseCommit>)] = &[
+pub const TESTS: &[(&str, Test)] = &[
     (
         "cargo_actors_opens_the_initial_state_and_lists_both_kinds_of_verdict",
         |page| Box::pin(opens_with_verdicts(page)),
@@ -102,7 +101,9 @@ async fn explore(page: &Page, model: impl AnyModel, mutant: Option<MutantSummary
 }
 
 async fn opens_with_verdicts(page: &Page) -> Result {
-    let model = two_phase_commit::check(two_phase_commit::Size::default(), Code::default());
+    let mut size = two_phase_commit::Size::default();
+    size.participants = 2;
+    let model = two_phase_commit::check(size, Code::default());
     explore(page, model, None).await?;
     page.wait_for_path(2).await?;
     page.browser.see("Safety holds").await?;
@@ -165,9 +166,10 @@ async fn open_run(page: &Page, text: &str) -> Result<Vec<String>> {
 }
 
 async fn blocks(page: &Page) -> Result {
-    complete(page, "?model=two-phase-commit&instance=actor-blocking").await?;
-    let commit = open_run(page, "Sometimes a commit").await?.join("\n");
+    complete(page, "?model=two-phase-commit&instance=small").await?;
+    let commit = open_run(page, "Sometimes all commit").await?.join("\n");
     assert!(!commit.contains("Abort"), "{commit}");
+    complete(page, "?model=two-phase-commit&instance=gone-for-good").await?;
     let run = open_run(page, "Liveness violated (expected)").await?;
     assert!(run.concat().contains("coordinator crashes"), "{run:?}");
     assert!(
@@ -186,7 +188,7 @@ async fn partitions(page: &Page) -> Result {
 
 async fn reads_stale(page: &Page) -> Result {
     complete(page, "?model=quorum-registers&instance=own-replica-cut").await?;
-    open_run(page, "Linearizability").await?;
+    open_run(page, "Always linearizable").await?;
     page.browser.see("violates “Linearizability”").await?;
     page.browser.see("client 1 reads x = 0").await
 }
@@ -203,26 +205,39 @@ async fn duels(page: &Page) -> Result {
 }
 
 async fn progresses(page: &Page) -> Result {
-    complete(page, "?model=paxos&instance=actor-progress-three").await?;
+    complete(page, "?model=paxos&instance=actors&--proposers=1").await?;
     page.browser.see("Liveness holds").await?;
-    let run = open_run(page, "a value is learned").await?;
+    let run = open_run(page, "A is chosen").await?;
     // A proposal, and four messages each for two acceptors.
     assert_eq!(run.len(), 9, "{run:?}");
     Ok(())
 }
 
 async fn elects(page: &Page) -> Result {
-    complete(page, "?model=raft&instance=actor-progress").await?;
+    complete(page, "?model=raft&instance=actors&--terms=1&--commands=0").await?;
     page.browser.see("Liveness holds").await?;
-    assert_eq!(open_run(page, "a leader is elected").await?.len(), 3);
+    for action in [
+        "server 1's timer Election fires",
+        "server 2 receives RequestVote(term 1, log ends at 0.0) from server 1",
+        "server 1 receives Vote(term 1, yes) from server 2",
+    ] {
+        page.browser.click(action).await?;
+    }
     page.browser.see("term 1: no-op").await?;
     page.browser.texts("#logs tbody tr").await?[0].assert_contains("leader");
     Ok(())
 }
 
 async fn is_undecided(page: &Page) -> Result {
-    complete(page, "?model=raft&instance=catches-up&--servers=2&--terms=1&--terms-left=1&--commands=0&--drops=0&--crashes=1").await?;
-    page.browser.see("Undecided: once faults end").await
+    // The search stops once it has decided the property that the mutant violates.
+    let [_, _, listed, _] = Model::all();
+    let mut all = mutants::raft().into_iter().zip(listed.mutants());
+    let (mutant, summary) = all.find(|it| it.0.name == "votes-twice").unwrap();
+    let model = raft::check(raft::Size::default(), mutant.code);
+    explore(page, model, Some(summary)).await?;
+    page.browser.see("Undecided: Always Log Matching").await?;
+    page.browser.texts("body").await?[0].assert_lacks("Safety holds");
+    Ok(())
 }
 
 async fn opens_in_words(page: &Page) -> Result {
@@ -232,14 +247,12 @@ async fn opens_in_words(page: &Page) -> Result {
         ("paxos", "acceptor 4"),
         ("raft", "server 3"),
     ] {
-        let instance = model(name)?.presentation().actor_instance.unwrap();
-        page.open(&format!("?model={name}&instance={instance}#/steps/0"))
-            .await?;
+        page.open(&format!("?model={name}#/steps/0")).await?;
         page.wait_for_path(2).await?;
         let lanes = page.browser.texts(".quorate-name").await?;
         assert!(lanes.iter().any(|lane| lane == third), "{lanes:?}");
         let text = page.browser.texts(".main-flex-right").await?.concat();
-        text.assert_contains("messages in flight (0)");
+        text.assert_contains("messages in flight (");
         text.assert_lacks("ActorModelState");
     }
     Ok(())

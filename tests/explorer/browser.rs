@@ -39,7 +39,7 @@ pub struct Tools {
 /// The accessibility checker, which `tools/install` installs.
 const AXE: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
-    "/../../../tools/page/node_modules/axe-core/axe.min.js"
+    "/../../tools/page/node_modules/axe-core/axe.min.js"
 );
 
 impl Tools {

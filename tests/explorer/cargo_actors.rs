@@ -5,12 +5,12 @@ use quorate_test_support::{Running, Text, command_of};
 use serde_json::json;
 
 use super::browser::{Result, Scheme};
-use super::{Page, Test, TwoPhaseCommit};
+use super::{Page, Test};
 
 /// If this variable is set, the test program behaves as `cargo actors`.
 pub const AS_CARGO_ACTORS: &str = "QUORATE_TEST_AS_CARGO_ACTORS";
 
-pub const TESTS: &[(&str, Test<TwoPhaseCommit>)] = &[
+pub const TESTS: &[(&str, Test)] = &[
     (
         "both_pages_show_each_role_term_and_log_of_figure_8_without_scrolling",
         |page| Box::pin(shows_figure_8(page)),

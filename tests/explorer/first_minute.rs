@@ -7,9 +7,9 @@ use serde_json::json;
 
 use super::browser::{Result, Scheme};
 use super::page::{BLOCKED, DUEL, FIGURE_8};
-use super::{Page, Test, TwoPhaseCommit};
+use super::{Page, Test};
 
-pub const TESTS: &[(&str, Test<TwoPhaseCommit>)] = &[
+pub const TESTS: &[(&str, Test)] = &[
     (
         "the_front_page_offers_every_tour_and_model_as_a_card",
         |page| Box::pin(offers_cards(page)),
@@ -86,8 +86,7 @@ impl Page {
 
 async fn acts_in_the_picture(page: &Page) -> Result {
     let browser = &page.browser;
-    let parameters = "--network=bag&--drops=1&--crashes=1&--partitions=1";
-    page.show(&format!("?model=raft&instance=election&{parameters}"))
+    page.show("?model=raft&instance=actors&--commands=0")
         .await?;
     page.wait_for_step(0, 0).await?;
     let [first, second] = ["[data-key='server 1']", "[data-key='server 2']"];
@@ -101,16 +100,9 @@ async fn acts_in_the_picture(page: &Page) -> Result {
     page.act(".message[title$='server 3']", "the network loses")
         .await?;
     page.act(".message", "server 2 receives").await?;
-    assert_eq!(browser.texts(".message").await?, ["Vote"]);
+    assert_eq!(browser.texts(".message:not(.idle)").await?, ["Vote"]);
     let link = ".link[aria-label^='link between server 1 and server 2']";
-    page.act(link, "server 1 | server 2, server 3").await?;
-    assert_eq!(browser.count(".link.blocked").await?, 2);
-    browser.click_on(".message").await?;
-    browser.see("A partition blocks the link.").await?;
-    assert_eq!(browser.axe_violations().await?, json!([]));
-    browser.press(Key::Escape).await?;
-    page.act(link, "heals").await?;
-    page.act(".message", "server 1 receives").await?;
+    page.act(link, "server 1 receives").await?;
     assert!(
         page.text(&format!("#cluster {first}"))
             .await?
@@ -125,33 +117,35 @@ async fn acts_in_the_picture(page: &Page) -> Result {
         3,
         "its log is on disk"
     );
+    browser.click_on(".message[title$='to server 2']").await?;
+    browser
+        .wait_for("//*[@id='menu']//button[@disabled][.='deliver']")
+        .await?;
+    assert_eq!(browser.axe_violations().await?, json!([]));
+    browser.press(Key::Escape).await?;
     page.act(second, "recovers").await?;
     assert_eq!(browser.count(".process.down").await?, 0);
     Ok(())
 }
 
 async fn plays(page: &Page) -> Result {
-    let parameters = "--servers=2&--terms=1&--crashes=1&--network=bag&--drops=1";
-    page.show(&format!("?model=raft&instance=election&{parameters}"))
+    page.show("?model=three-phase-commit&instance=recovering")
         .await?;
+    page.browser.value("speed.value = '96'").await?;
     page.browser.click("play").await?;
     page.browser.see("No fair action is enabled").await?;
     let steps = page.text("#steps").await?;
-    // If both servers campaign at once, no message is ever delivered.
-    let taken = steps.matches("fires").count() + steps.matches("receives").count();
-    assert!(taken >= 2, "{steps}");
+    steps.assert_contains("receives");
     steps.assert_lacks("crashes");
     steps.assert_lacks("loses");
     assert!(page.text("#next .faults").await?.contains("crashes"));
-    page.browser.click("Lift the bounds in free play.").await?;
-    page.browser.see("raft, election, free play").await?;
-    assert_eq!(page.browser.count(".process").await?, 2);
-    Ok(())
+    page.browser.click("Start a new run.").await?;
+    page.wait_for_step(0, 0).await
 }
 
 async fn raises_bounds(page: &Page) -> Result {
     let browser = &page.browser;
-    page.show("?model=raft&instance=election&--terms=1#/steps/0/0")
+    page.show("?model=raft&instance=actors&--terms=1#/steps/0/0")
         .await?;
     page.wait_for_step(1, 1).await?;
     let timer = "server 1's timer Election fires";
@@ -162,16 +156,20 @@ async fn raises_bounds(page: &Page) -> Result {
     browser.click(timer).await?;
     page.wait_for_step(2, 2).await?;
 
-    // The second crash needs two bounds to rise together.
-    browser.click("raise crashes to 1").await?;
-    browser.click("server 1 crashes").await?;
-    page.wait_for_step(3, 3).await?;
-    browser.click_on("#cluster [data-key='server 2']").await?;
-    browser
-        .click("raise down-max to 2 and crashes to 2")
+    page.show("?model=three-phase-commit&instance=failure-free")
         .await?;
-    browser.click("server 2 crashes").await?;
-    page.wait_for_step(4, 4).await?;
+    browser.click("raise crashes to 1").await?;
+    browser.click("coordinator crashes").await?;
+    page.wait_for_step(1, 1).await?;
+    // A process's menu also raises a bound.
+    browser
+        .click_on("#cluster [data-key='participant 1']")
+        .await?;
+    browser
+        .click_on("#menu [data-key='raise crashes to 2']")
+        .await?;
+    browser.click("participant 1 crashes").await?;
+    page.wait_for_step(2, 2).await?;
     assert_eq!(browser.count(".process.down").await?, 2);
     Ok(())
 }
@@ -182,45 +180,53 @@ async fn changes_parameters(page: &Page) -> Result {
         let field = format!("document.querySelector('[name=\"{flag}\"]')");
         browser.value(&format!("{field}.value = '{value}'")).await
     };
-    page.show("?model=raft&instance=election").await?;
+    page.show("?model=three-phase-commit").await?;
     browser.click("parameters").await?;
     assert_eq!(browser.axe_violations().await?, json!([]));
     assert_eq!(
         browser.texts("#parameters details[open] label").await?,
-        ["servers", "terms", "commands", "crashes", "network"]
+        [
+            "participants",
+            "transactions",
+            "on-failure",
+            "crashes",
+            "partition"
+        ]
     );
+
+    page.show("?model=raft&instance=actors").await?;
+    browser.click("parameters").await?;
+    assert_eq!(browser.axe_violations().await?, json!([]));
     browser.wait_for("//*[@id='subject']/optgroup").await?;
     let groups = "return [...subject.children].map((it) => [it.label, it.firstChild.value])";
     let groups = browser.value(groups).await?;
-    assert_eq!(
-        groups[0],
-        json!(["headline instances", "instance=replication"])
-    );
-    assert_eq!(groups[3], json!(["generated instances", "instance=mix-1"]));
+    assert_eq!(groups[0], json!(["headline instances", "instance=actors"]));
+    assert_eq!(groups[1], json!(["mutants", "mutant=votes-twice"]));
     set("--servers", "5").await?;
-    set("--link-max", "1").await?;
+    set("--terms", "-1").await?;
     browser.click("apply").await?;
-    browser.see("--link-max 1 needs FIFO links").await?;
+    browser.see("invalid value '-1' for '--terms").await?;
     // The browser logs the refusal.
     browser.console_errors().await?;
-    set("--network", "fifo").await?;
+    set("--terms", "3").await?;
     browser.click("apply").await?;
     browser.wait_for("//*[@data-key='server 5']").await?;
     let address = browser.client.current_url().await?;
-    let query = "model=raft&instance=election&--servers=5&--network=fifo&--link-max=1";
+    let query = "model=raft&instance=actors&--servers=5&--terms=3";
     assert_eq!(address.query(), Some(query));
     page.show(&format!("?{query}")).await?;
-    assert_eq!(browser.count(".process").await?, 5);
+    assert_eq!(browser.count(".process[data-key^='server']").await?, 5);
     browser.click("parameters").await?;
     browser.click("reset").await?;
     browser
-        .wait_until("document.querySelectorAll('.process').length === 3")
+        .wait_until("document.querySelectorAll('.process[data-key^=server]').length === 3")
         .await
 }
 
-/// The parts that are cut off by the window or by a scrolling ancestor.
+/// The parts that are cut off by the window or by a scrolling ancestor. The history grows with the
+/// run, so it may need scrolling.
 const CUT_OFF: &str = "
-    const parts = '#cluster, #logs, #panels, #surroundings > article, #next fieldset:first-child button:first-of-type, #diagram .here, #steps [aria-current], #claims > li:first-child';
+    const parts = '#cluster, #logs, #panels, #surroundings > article:not([aria-label=history]), #next fieldset:first-child button:first-of-type, #diagram .here, #steps [aria-current], #claims > li:first-child';
     const clips = (it) => getComputedStyle(it).overflowY !== 'visible';
     const ancestors = (it) => it.parentElement ? [it.parentElement, ...ancestors(it.parentElement)] : [];
     return [...document.querySelectorAll(parts)].filter((it) => {

@@ -2,14 +2,13 @@
 
 use fantoccini::key::Key;
 use quorate_models::catalogue::{self, MODELS};
-use quorate_models::two_phase_commit::liveness::NON_BLOCKING;
 use serde_json::{Value, json};
 
 use super::browser::{Result, Scheme};
-use super::{Page, Test, TwoPhaseCommit};
+use super::{Page, Test};
 
 /// Each test, by the sentence that it proves.
-pub const TESTS: &[(&str, Test<TwoPhaseCommit>)] = &[
+pub const TESTS: &[(&str, Test)] = &[
     ("a_mutant_opens_where_it_does_harm", |page| {
         Box::pin(opens_a_mutant(page))
     }),
@@ -53,13 +52,6 @@ pub const TESTS: &[(&str, Test<TwoPhaseCommit>)] = &[
     ("on_a_phone_the_text_of_a_tour_stays_in_view", |page| {
         Box::pin(guides_on_a_phone(page))
     }),
-    (
-        "a_mutant_without_a_counterexample_says_what_it_never_reaches",
-        |page| Box::pin(opens_a_mutant_without_a_run(page)),
-    ),
-    ("a_full_link_is_shown_as_the_cause_of_a_loss", |page| {
-        Box::pin(shows_a_full_link(page))
-    }),
     ("a_tour_leads_from_run_to_run", |page| {
         Box::pin(guides(page))
     }),
@@ -70,20 +62,21 @@ pub const TESTS: &[(&str, Test<TwoPhaseCommit>)] = &[
 ];
 
 /// Tests that take minutes: they run where ignored tests are asked for.
-pub const LARGE: &[(&str, Test<TwoPhaseCommit>)] =
-    &[("every_instance_of_every_model_opens_and_fits", |page| {
-        Box::pin(all_fit(page))
-    })];
+pub const LARGE: &[(&str, Test)] = &[("every_instance_of_every_model_opens_and_fits", |page| {
+    Box::pin(all_fit(page))
+})];
 
 /// The shortest run in which counting replicas of an old entry does harm.
 pub const FIGURE_8: &str = "?model=raft&mutant=figure-8\
-                        #/steps/0/1/1/1/3/2/3/4/1/0/1/1/1/0/4/0/1/1/0";
-/// Two proposers that reject each other for ever.
-pub const DUEL: &str = "?model=paxos&instance=two-duellists\
-                    #/steps/0/0/0/0/0/0/0/0/1/0/1/2/0/0/1/2/0/2/2?cycle=4";
-/// A participant in doubt, whose coordinator is gone for good.
-pub const BLOCKED: &str = "?model=two-phase-commit&instance=one-gone-for-good\
-                       #/steps/0/0/0/1/2/3/5/6/4?cycle=8";
+                        #/steps/0/2/0/0/5/1/0/2/10/5/8/4/11/4/11/4/14/1/6";
+/// Two proposers that reject each other forever.
+pub const DUEL: &str = "?model=paxos&instance=duel\
+                    #/steps/0/0/0/0/0/0/2/2/2/0/0/0/1/0/0/2/0/0/0/0/1/2/0/0/2/2/2?cycle=8";
+pub const DUEL_STEPS: usize = 26;
+/// A participant in doubt, whose coordinator has crashed permanently.
+pub const BLOCKED: &str = "?model=two-phase-commit&instance=gone-for-good\
+                       #/steps/0/0/1/2/0/0/0/4?cycle=7";
+pub const BLOCKED_STEPS: usize = 7;
 
 impl Page {
     /// Opens the page at this query and fragment, and waits until the run is there.
@@ -139,7 +132,7 @@ fn title(model: &str, name: &str) -> Result<String> {
 }
 
 async fn shows_titles(page: &Page) -> Result {
-    let name = NON_BLOCKING;
+    let name = "nobody in doubt waits for a process that is down for good";
     let shown = title("two-phase-commit", name)?;
     assert_ne!(shown, name);
     page.show(BLOCKED).await?;
@@ -148,7 +141,7 @@ async fn shows_titles(page: &Page) -> Result {
         assert!(text.contains(&shown), "{part}: {text}");
         assert!(!text.contains(name), "{part}: {text}");
     }
-    let subject = "subject?model=two-phase-commit&instance=one-gone-for-good";
+    let subject = "subject?model=two-phase-commit&instance=gone-for-good";
     let subject = page.json(subject).await?;
     let mut properties = subject["claims"].as_array().ok_or("a list")?.iter();
     let property = properties.find(|property| property["name"] == name);
@@ -171,12 +164,12 @@ async fn shows_titles(page: &Page) -> Result {
 }
 
 async fn opens_a_mutant(page: &Page) -> Result {
-    page.show("?model=raft&mutant=any-log-will-do").await?;
-    let banner = "violated (expected): Leader Completeness";
+    page.show("?model=raft&mutant=votes-twice").await?;
+    let banner = "violated (expected): Election Safety";
     page.browser.see(banner).await?;
-    // An initial state and 8 steps. Of several shortest runs it is any.
+    // An initial state and 6 steps. Of several shortest runs it is any.
     let run = page.fragment().await?;
-    assert_eq!(run.split('/').skip(2).count(), 1 + 8, "{run}");
+    assert_eq!(run.split('/').skip(2).count(), 1 + 6, "{run}");
     // It also returns there when it is opened again without a run.
     page.browser.click("parameters").await?;
     page.browser.click("reset").await?;
@@ -189,12 +182,11 @@ async fn opens_a_mutant(page: &Page) -> Result {
 async fn says_how_claims_stand(page: &Page) -> Result {
     page.show(FIGURE_8).await?;
     let violated = "#claims .standing.violated";
-    // The commit violates Leader Completeness, and the promise about commit indexes.
-    assert_eq!(page.browser.count(violated).await?, 2);
+    assert_eq!(page.browser.count(violated).await?, 1);
     let first = page.text("#claims > li").await?;
     assert!(first.contains("violated: "), "{first}");
     let leaders = page.browser.texts("#cluster .role2 b").await?;
-    assert_eq!(leaders, ["server 2", "server 3"]);
+    assert_eq!(leaders, ["server 1", "server 3"]);
     let heights =
         "return [...new Set([...document.querySelectorAll('#claims > li:not(.prominent)')]
         .map((item) => item.offsetHeight < 30))]";
@@ -207,8 +199,7 @@ async fn says_how_claims_stand(page: &Page) -> Result {
     page.browser.press(Key::Left).await?;
     assert_eq!(page.browser.count(violated).await?, 0);
     assert_eq!(page.text("#violated").await?, "");
-    page.show(BLOCKED).await?;
-    page.browser.press(Key::Left).await?;
+    page.show("?model=paxos&instance=duel#/steps/0/0").await?;
     assert_eq!(page.browser.count("#claims .standing.pending").await?, 1);
     Ok(())
 }
@@ -250,11 +241,10 @@ async fn shows_a_loop(page: &Page) -> Result {
     page.show(DUEL).await?;
     let cycle = page.text(".cycle").await?;
     assert!(cycle.starts_with("these steps repeat forever"), "{cycle}");
-    assert_eq!(page.browser.count(".cycle button").await?, 14);
+    assert_eq!(page.browser.count(".cycle button").await?, DUEL_STEPS - 8);
     let why = page.text("#loop").await?;
-    let timers = title("paxos", "each timer of each process")?;
-    let assumption = format!("{timers} (strong fairness)");
-    assert!(why.contains(&assumption), "{why}");
+    let assumption = "expiry of each timer (strong fairness)";
+    assert!(why.contains(assumption), "{why}");
     assert_eq!(page.browser.count("#diagram .quorate-cycle").await?, 1);
     Ok(())
 }
@@ -266,9 +256,8 @@ async fn shows_a_dead_end(page: &Page) -> Result {
         .await?;
     assert_eq!(page.browser.count("#diagram .quorate-dead-end").await?, 1);
     let next = page.text("#next").await?;
-    let abort = "submits Abort(t1.1) to participant 2";
-    assert!(next.contains(abort), "{next}");
-    assert!(next.contains("actions without effect"), "{next}");
+    let inquiry = "participant 2's timer Inquire(t1.1) fires (changes nothing)";
+    assert!(next.contains(inquiry), "{next}");
     Ok(())
 }
 
@@ -280,10 +269,10 @@ async fn shows_logs(page: &Page) -> Result {
     assert_eq!(
         rows,
         json!([
-            "|role|term|index 1|index 2|commit|server 2’s matchIndex|server 2’s nextIndex|server 3’s matchIndex|server 3’s nextIndex",
-            "server 1|follower|4|term 1: no-op||0|1|3|0|2",
-            "server 2|leader|3|term 1: no-op|term 3: no-op|1|||0|2",
-            "server 3|leader|4|term 2: no-op|term 4: no-op|0|0|2||",
+            "|role|term|index 1|index 2|commit|server 1’s matchIndex|server 1’s nextIndex|server 3’s matchIndex|server 3’s nextIndex",
+            "server 1|leader|4|term 2: no-op|term 4: no-op|0|||0|2",
+            "server 2|follower|4|term 1: no-op||0|0|2|1|3",
+            "server 3|leader|3|term 1: no-op|term 3: no-op|1|0|2||",
         ])
     );
     let columns = "return new Set([...document.querySelectorAll('#logs tbody tr')]
@@ -301,13 +290,13 @@ async fn takes_a_step(page: &Page) -> Result {
     page.show("?model=two-phase-commit&instance=small").await?;
     assert_eq!(page.browser.count("mark").await?, 0);
     page.browser
-        .click("the application submits Begin to coordinator")
+        .click("coordinator receives Begin from client")
         .await?;
     page.browser
         .wait_for("//*[@id='place'][.='step 1 of 1']")
         .await?;
     let marks = page.browser.texts("#panels mark").await?;
-    assert_eq!(marks, ["working"]);
+    assert_eq!(marks, ["working", "Deadline(t1.1)"]);
     let faults = page.text("#next .faults").await?;
     assert!(faults.contains("coordinator crashes"), "{faults}");
     // Another action in the middle of a run is the beginning of another run.
@@ -321,7 +310,7 @@ async fn takes_a_step(page: &Page) -> Result {
 
 async fn finds_a_state(page: &Page) -> Result {
     page.show("?model=two-phase-commit&instance=small").await?;
-    let property = title("two-phase-commit", "a participant in doubt")?;
+    let property = title("two-phase-commit", "all commit")?;
     page.browser.click(&format!("example: {property}")).await?;
     page.browser
         .wait_for("//*[contains(@class, 'standing') and contains(@class, 'example')]")
@@ -329,7 +318,8 @@ async fn finds_a_state(page: &Page) -> Result {
     assert!(page.fragment().await?.starts_with("/steps/0/"));
     page.browser.click("check all properties").await?;
     page.browser.see("The search visited every state").await?;
-    page.browser.see("Search verdict: holds. All").await?;
+    page.browser.see("Search verdict: holds").await?;
+    page.browser.see("states were searched.").await?;
     Ok(())
 }
 
@@ -385,9 +375,7 @@ async fn has_room(page: &Page, shown: &str) -> Result {
 async fn all_fit(page: &Page) -> Result {
     page.browser.resize(1366, 800, Scheme::Light).await?;
     for entry in MODELS {
-        // Generated instances differ only in their parameters, so the first stands for all.
-        let is_shown = |name: &str| name == "mix-1" || !name.starts_with("mix-");
-        for listed in entry.instances().iter().filter(|it| is_shown(it.instance)) {
+        for listed in entry.instances() {
             let (model, instance) = (entry.name(), listed.instance);
             let run = format!("?model={model}&instance={instance}#/steps/0/0/0");
             page.show(&run).await?;
@@ -415,7 +403,7 @@ async fn guides(page: &Page) -> Result {
         page.browser.click("next").await?;
     }
     page.browser.see(blocked).await?;
-    assert_eq!(page.text("#place").await?, "step 8 of 8");
+    assert_eq!(page.text("#place").await?, "step 7 of 7");
     // The next text is about another instance.
     page.browser.click("next").await?;
     page.browser.see(recovers).await?;
@@ -444,7 +432,7 @@ async fn guides_by_keyboard(page: &Page) -> Result {
     assert_eq!(focus, "tour-next");
 
     page.show(tour).await?;
-    for _ in 0..=8 {
+    for _ in 0..=BLOCKED_STEPS {
         page.browser.press(Key::Right).await?;
     }
     page.browser.wait_until(&is_at(6)).await?;
@@ -462,32 +450,6 @@ async fn guides_on_a_phone(page: &Page) -> Result {
         return [scrollY, box.top >= 0 && box.bottom <= innerHeight]";
     assert_eq!(page.browser.value(is_in_view).await?, json!([900, true]));
     page.browser.value("scrollTo(0, 0)").await?;
-    Ok(())
-}
-
-async fn opens_a_mutant_without_a_run(page: &Page) -> Result {
-    page.show("?model=raft&mutant=never-adopts-term").await?;
-    page.browser
-        .see("there is no counterexample to open")
-        .await?;
-    let first = page.text("#claims > li").await?;
-    assert!(first.contains("violated in this instance"), "{first}");
-    Ok(())
-}
-
-async fn shows_a_full_link(page: &Page) -> Result {
-    page.show("?model=raft&instance=endless-elections#/steps/0/0/0/0/2/3/6/2/5/3/1/1/1/1?cycle=1")
-        .await?;
-    let step = page.text("#steps [aria-current]").await?;
-    assert!(step.contains("a full link loses"), "{step}");
-    let event = page.text("#events .overflow").await?;
-    assert!(event.ends_with("is lost: the link is full"), "{event}");
-    let diagram = page
-        .browser
-        .texts("#diagram .quorate-lost-text")
-        .await?
-        .join(" ");
-    assert!(diagram.contains("full)"), "{diagram}");
     Ok(())
 }
 

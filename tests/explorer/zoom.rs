@@ -4,9 +4,9 @@ use fantoccini::key::Key;
 use serde_json::{Value, json};
 
 use super::browser::{Result, Scheme};
-use super::{Page, Test, TwoPhaseCommit};
+use super::{Page, Test};
 
-pub const TESTS: &[(&str, Test<TwoPhaseCommit>)] = &[
+pub const TESTS: &[(&str, Test)] = &[
     ("the_graph_opens_with_every_state_in_view", |page| {
         Box::pin(opens_whole(page))
     }),
@@ -23,10 +23,10 @@ pub const TESTS: &[(&str, Test<TwoPhaseCommit>)] = &[
 ];
 
 /// An instance whose graph is several windows wide.
-const WIDE: &str = "?model=two-phase-commit&instance=small&--participants=1&--crashes=0";
+const WIDE: &str = "?model=three-phase-commit&instance=failure-free";
 
-/// The successor of the initial state.
-const SECOND: &str = "#graph .node[href='#/steps/0/0']";
+/// A successor of the initial state, which is drawn next to it.
+const SECOND: &str = "#graph .node[href='#/steps/0/3']";
 
 /// The number of states that are not entirely in view.
 const HIDDEN: &str = "[...document.querySelectorAll('#graph .node')].filter((it) => {
@@ -157,7 +157,7 @@ async fn drags(page: &Page) -> Result {
 
     // A click still opens the state, and keeps the view.
     browser.click_on(SECOND).await?;
-    let opened = "//*[@id='graph']//*[@aria-current][@href='#/steps/0/0']";
+    let opened = "//*[@id='graph']//*[@aria-current][@href='#/steps/0/3']";
     browser.wait_for(opened).await?;
     wait_for_place(page, dragged).await
 }
