@@ -36,7 +36,7 @@ pub struct CostReport {
 }
 
 /// Builds a table with one row for each of `costs`.
-pub fn table(costs: &[CostReport]) -> AddedTable {
+pub(crate) fn table(costs: &[CostReport]) -> AddedTable {
     let row = |report: &CostReport| {
         let cost = report.cost;
         let run = format!("{}, {}: {}", report.model, report.processes, report.run);

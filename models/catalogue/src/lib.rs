@@ -21,7 +21,8 @@
 #[doc(hidden)]
 pub mod atomic_commit;
 pub mod catalogue;
-mod cost;
+#[doc(hidden)]
+pub mod cost;
 mod entry;
 mod instances;
 #[doc(hidden)]

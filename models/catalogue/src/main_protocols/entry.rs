@@ -18,6 +18,12 @@ use super::size::{self, Size};
 use crate::presentation::Titles;
 use crate::{atomic_commit, refinement};
 
+/// The only expected violation among the models of `cargo actors`, and its reason.
+const BLOCKS: (&str, &str) = (
+    "nobody blocks if the coordinator stays down",
+    "A prepared participant may neither commit nor abort alone.",
+);
+
 pub struct MainProtocol {
     pub name: &'static str,
     pub summary: &'static str,
@@ -157,8 +163,15 @@ impl Entry for MainProtocol {
     }
 
     fn presentation(&self) -> Presentation {
-        static TITLES: Titles =
-            Titles::of(&[guide::TITLES, refinement::TITLES, atomic_commit::TITLES]);
+        static TITLES: Titles = Titles::with_reasons(
+            &[
+                guide::TITLES,
+                refinement::TITLES,
+                refinement::OPERATOR_TITLES,
+                atomic_commit::TITLES,
+            ],
+            &[BLOCKS],
+        );
         let names = self.model().names();
         let mut shown = Presentation::default();
         (shown.titles, shown.reasons) = TITLES.texts();

@@ -22,15 +22,29 @@ const UNREFINED: [&str; 7] = [
     "--broken-links",
 ];
 
+const PARAMETERS: &str = "Parameters (these override the instance's)";
+const LOST_WRITES: &str = "Let a crash lose the writes that are not synced yet [default: lazy]";
+
 /// Adds the flags of `cargo actors check`, and those that only the catalogue has.
-pub fn with_flags(model: &Model, command: Command) -> Command {
+pub fn with_flags(model: &Model, mut command: Command) -> Command {
     let models = Model::augment_subcommands(Command::new(""));
     let own = models.find_subcommand(model.names().command);
-    let flags = own.expect("it is a model").get_arguments();
-    with_own_flags(
-        model,
-        command.args(flags.filter(|it| it.get_id() != "mutant")),
-    )
+    command = command.next_help_heading(PARAMETERS);
+    for flag in own.expect("it is a model").get_arguments() {
+        let mut flag = flag.clone();
+        if flag.get_id() == "mutant" {
+            continue;
+        }
+        if flag.get_help_heading().is_none() {
+            flag = flag.help_heading(PARAMETERS);
+        }
+        // The help of `cargo actors` describes a fallback to atomic disks, which the catalogue lacks.
+        if flag.get_long() == Some("lost-writes") {
+            flag = flag.help(LOST_WRITES).long_help(None);
+        }
+        command = command.arg(flag);
+    }
+    with_own_flags(model, command)
 }
 
 fn with_own_flags(model: &Model, command: Command) -> Command {

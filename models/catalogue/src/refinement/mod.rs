@@ -26,7 +26,7 @@ pub(crate) mod paxos;
 pub(crate) mod raft;
 pub(crate) mod two_phase_commit;
 
-pub(crate) use operator::Operator;
+pub(crate) use operator::{Operator, TITLES as OPERATOR_TITLES};
 
 properties! {
     /// Every abstract action of a step is enabled, and the processes then agree with the abstract
@@ -34,6 +34,8 @@ properties! {
     pub REFINES = "refinement", title "Refinement: every step follows the abstract protocol";
     /// The witness of Paxos and Multi-Paxos.
     LEARNS = "a value is learned";
+    /// The witness of Raft.
+    APPLIES = "a server applies an entry";
     /// The witnesses of two-phase commit and the ledger.
     COMMITS = "a participant commits";
     FOLLOWS_ABORT = "a participant aborts after its Yes vote";

@@ -6,9 +6,14 @@ use quorate::replicated_log::{Register, Request};
 
 use super::check::Variation;
 
-pub const COMPACTS: &str = "a server compacts its log";
-pub const INSTALLS: &str = "a server installs a snapshot";
-pub const TRANSFERS: &str = "a leader tells another server to take over";
+use crate::presentation::properties;
+
+properties! {
+    /// The witnesses that the operator's requests take effect.
+    pub COMPACTS = "a server compacts its log";
+    pub INSTALLS = "a server installs a snapshot";
+    pub TRANSFERS = "a leader tells another server to take over";
+}
 
 #[derive(Args, Clone, Copy, Debug)]
 pub struct Operator {

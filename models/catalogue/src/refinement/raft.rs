@@ -14,9 +14,7 @@ use quorate_proofs::{Element, RAFT};
 use super::check::refining;
 use super::history::{AbstractState, Abstraction, Mapping};
 use super::operator::{COMPACTS, INSTALLS, Operator, TRANSFERS};
-use super::{evaluator, number, quorums};
-
-const APPLIES: &str = "a server applies an entry";
+use super::{APPLIES, evaluator, number, quorums};
 
 pub fn check(size: Size, operator: Operator, code: Code<Raft, dyn Rules>) -> Box<dyn AnyModel> {
     let servers = (0..size.servers).map(Element::from).collect_vec();

@@ -1,7 +1,7 @@
 //! Actor models of replicated objects, which check consistency, availability and convergence.
 //!
-//! Begin with [`model`], which states what all of them assume and claim. Each of the modules
-//! [`primary_backup`], [`t_connected`], [`quorum`], [`log_based`], [`write_once`],
+//! Begin with `model`, which states what all of them assume and claim. Each of the modules
+//! [`primary_backup`], [`t_connected`], [`quorum`], [`log_based`], `write_once`,
 //! [`operation_based`] and [`state_based`] adds one protocol. Its `instances.txt` says which
 //! guarantees that protocol keeps.
 //!
@@ -27,7 +27,7 @@ pub mod entry;
 mod explanations;
 pub(crate) mod history;
 pub mod log_based;
-pub mod model;
+pub(crate) mod model;
 pub mod objects;
 pub mod operation_based;
 pub(crate) mod presented;
@@ -41,7 +41,7 @@ pub mod state_based;
 pub mod t_connected;
 mod types;
 pub mod workload;
-pub mod write_once;
+pub(crate) mod write_once;
 
 // The comparison with TLC reads the model's states.
 #[doc(hidden)]

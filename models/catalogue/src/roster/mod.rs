@@ -21,5 +21,3 @@ mod properties;
 mod shown;
 mod steps;
 mod world;
-
-pub use parameters::Parameters;

@@ -25,7 +25,7 @@ use stateright::actor::{ActorModel, ActorModelState, Network};
 
 pub(crate) mod entry;
 pub mod instances;
-mod names;
+pub mod names;
 pub(crate) mod parameters;
 pub(crate) mod paxos;
 pub mod raft;
