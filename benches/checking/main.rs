@@ -1,14 +1,11 @@
 //! How fast states are checked: distinct states a second.
 //!
-//! The same model under Quorate's search and Stateright's two searches, and one spec under TLC.
-//! A `System` is built again for each search, so filling its tables is timed too. All properties over states
-//! are evaluated in each; Quorate's explorer is also timed with properties of steps, and with claims about
-//! fair runs, which Stateright's do not have. The largest two are two-phase commit with 4 participants, two
-//! crashes and a buffered disk, and Gray and Lamport's abstract two-phase commit with 8 resource
-//! managers, a model that knows nothing of Quorate.
+//! The group `large` times Quorate's search and Stateright's two searches on Gray and Lamport's
+//! abstract two-phase commit with 8 resource managers, a model that knows nothing of Quorate. Each
+//! search evaluates all properties of states. Quorate's search is also timed with properties of
+//! steps and with liveness, which Stateright's searches do not have.
 //!
-//! One group compares the full search, subsumption and Stateright on one instance of Raft, one
-//! compares the two searches for liveness, and two compare the searches of an `ActorModel`.
+//! The group `two-phase-commit` times TLC, and two groups compare the searches of an `ActorModel`.
 //! The group `switch` compares `quorate()` with `checker()`, and `walks` counts the steps of
 //! random walks through each log with clients.
 //!
@@ -30,21 +27,11 @@ use quorate_actors::mutants::Code;
 use quorate_actors::raft;
 use quorate_actors::selection::{Model as ActorModel, Simulation};
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{no_flags, parsed_flags};
 use quorate_checker::report::Outcome;
 use quorate_checker::{
-    Claimed, Condition, Engine, Exploration, Fairness, Property, Quorate, Search, Settings,
-    check_with_stateright, explore,
+    Claimed, Condition, Engine, Exploration, Property, Quorate, Settings, check_with_stateright,
+    explore,
 };
-use quorate_models::atomic_commit::application::Clients;
-use quorate_models::catalogue;
-use quorate_models::two_phase_commit::mutants::{MutatedTwoPhaseCommit, unmutated};
-use quorate_models::two_phase_commit::parameters::{INSTANCES, Parameters};
-use quorate_models::two_phase_commit::{
-    Model, {self as model_of},
-};
-use quorate_system::ActorSystem;
-use quorate_system::framework::{Framework, RequestOrder};
 use stateright::{Checker, Model as StaterightModel};
 
 mod actors;
@@ -55,16 +42,6 @@ mod profile;
 mod selection;
 
 use gray_lamport::TwoPhase;
-
-type System = Model<MutatedTwoPhaseCommit>;
-
-fn system(parameters: &Parameters) -> Claimed<System> {
-    model_of::model(parameters, unmutated(parameters))
-}
-
-fn actors(parameters: &Parameters) -> Claimed<ActorSystem<MutatedTwoPhaseCommit, Clients>> {
-    ActorSystem::with_properties(system(parameters))
-}
 
 fn gray_lamport(resource_managers: usize) -> Claimed<TwoPhase> {
     Claimed {
@@ -78,9 +55,6 @@ fn over_states<M: StaterightModel>(property: &Property<M>) -> bool {
     let condition = &property.condition;
     matches!(condition, Condition::Always(_) | Condition::Sometimes(_))
 }
-
-/// Quorate's search for a type of model.
-type Explore<M> = fn(&M, &[Property<M>], &[Fairness<M>], &Settings<'_>) -> Exploration<M>;
 
 /// Prints the size of a state space, and returns the number of its states.
 fn count<M: StaterightModel>(name: &str, exploration: &Exploration<M>) -> usize {
@@ -99,7 +73,6 @@ fn searches<M>(
     (group, group_name): (&mut BenchmarkGroup<'_, WallTime>, &str),
     name: &str,
     threads: &[usize],
-    explore: Explore<M>,
     build: impl Fn() -> Claimed<M>,
 ) where
     M: StaterightModel + Send + Sync + 'static,
@@ -169,8 +142,8 @@ fn searches<M>(
 }
 
 /// Times TLC on `TwoPhaseCommit.two.cfg`, start-up included, if TLC is installed.
-fn tlc(group: &mut BenchmarkGroup<'_, WallTime>) {
-    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../specs/tlc");
+fn tlc(criterion: &mut Criterion) {
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../../specs/tlc");
     let run = |configuration: &str| {
         let output = Command::new(script).arg(configuration).output().ok()?;
         let text = String::from_utf8_lossy(&output.stdout).into_owned();
@@ -179,12 +152,14 @@ fn tlc(group: &mut BenchmarkGroup<'_, WallTime>) {
     if run("--find").is_none() {
         return println!("TLC: not run, because TLC is missing: see tools/install");
     }
+    let mut group = group(criterion, "two-phase-commit");
     group.bench_function(BenchmarkId::new("two participants, TLC", 2), |bencher| {
         bencher.iter(|| {
             let output = run("TwoPhaseCommit.two.cfg").expect("TLC succeeds");
             assert!(output.contains("5203 distinct states"), "{output}");
         });
     });
+    group.finish();
 }
 
 fn group<'a>(criterion: &'a mut Criterion, name: &str) -> BenchmarkGroup<'a, WallTime> {
@@ -195,122 +170,12 @@ fn group<'a>(criterion: &'a mut Criterion, name: &str) -> BenchmarkGroup<'a, Wal
     group
 }
 
-fn small(criterion: &mut Criterion) {
-    let name = "two-phase-commit";
-    let mut group = group(criterion, name);
-    let two_crashes = INSTANCES.parameters("two-crashes");
-    searches(
-        (&mut group, name),
-        "two-crashes",
-        &[1, 2],
-        quorate_system::explore,
-        || system(&two_crashes),
-    );
-    tlc(&mut group);
-    let any_order = Parameters {
-        requests: RequestOrder::Any,
-        ..Parameters::default()
-    };
-    searches(
-        (&mut group, name),
-        "any order in System",
-        &[2],
-        quorate_system::explore,
-        || system(&any_order),
-    );
-    let in_actor_model = Parameters {
-        framework: Framework::ActorModel,
-        ..any_order
-    };
-    searches(
-        (&mut group, name),
-        "any order in ActorModel",
-        &[2],
-        explore,
-        || actors(&in_actor_model),
-    );
-    group.finish();
-}
-
 fn large(criterion: &mut Criterion) {
     let name = "large";
     let mut group = group(criterion, name);
-    let large = INSTANCES.parameters("large");
-    searches(
-        (&mut group, name),
-        "two-phase-commit large",
-        &[2],
-        quorate_system::explore,
-        || system(&large),
-    );
-    searches(
-        (&mut group, name),
-        "Gray and Lamport, 8",
-        &[2],
-        explore,
-        || gray_lamport(8),
-    );
-    group.finish();
-}
-
-/// The time to decide the safety of one instance, whatever number of states a search needs for it.
-fn subsumption(criterion: &mut Criterion) {
-    let mut group = group(criterion, "raft replication");
-    let raft = catalogue::model("raft").expect("a listed model");
-    for (name, engine, search) in [
-        ("full search", Engine::Quorate, Search::Full),
-        ("subsumption", Engine::Quorate, Search::Subsumption),
-        ("stateright-dfs", Engine::StaterightDfs, Search::Full),
-    ] {
-        let (mut settings, flags) = (Settings::default(), no_flags(raft));
-        (settings.threads, settings.search) = (2, search);
-        group.bench_function(name, |bencher| {
-            bencher.iter(|| {
-                let report = raft.check(
-                    "replication",
-                    &flags,
-                    &Settings {
-                        engine,
-                        ..settings.clone()
-                    },
-                );
-                let report = report.expect("a listed instance");
-                assert_eq!(report.outcome(), Outcome::AsExpected);
-                assert_eq!(report.tuples.is_some(), search == Search::Subsumption);
-            });
-        });
-    }
-    group.finish();
-}
-
-/// The time to decide the safety and the liveness of one instance on an unreliable network.
-fn liveness(criterion: &mut Criterion) {
-    let mut group = group(criterion, "raft liveness");
-    let raft = catalogue::model("raft").expect("a listed model");
-    let flags = parsed_flags(
-        raft,
-        "--terms 1 --crashes 1 --settles true --symmetry false",
-    );
-    let flags = flags.expect("valid flags");
-    for (name, search) in [
-        ("full search", Search::Full),
-        ("from tuples", Search::Subsumption),
-    ] {
-        let settings = Settings {
-            threads: 2,
-            search,
-            ..Settings::default()
-        };
-        group.bench_function(name, |bencher| {
-            bencher.iter(|| {
-                let report = raft.check("replication", &flags, &settings);
-                let report = report.expect("a listed instance");
-                assert_eq!(report.outcome(), Outcome::AsExpected);
-                assert_eq!(report.tuples.is_some(), search == Search::Subsumption);
-                assert!(report.unchecked.is_empty());
-            });
-        });
-    }
+    searches((&mut group, name), "Gray and Lamport, 8", &[2], || {
+        gray_lamport(8)
+    });
     group.finish();
 }
 
@@ -420,6 +285,6 @@ fn walks(criterion: &mut Criterion) {
 criterion_group! {
     name = benches;
     config = profile::criterion();
-    targets = small, large, subsumption, liveness, switch, actor_model_of_a_user, raft_actors, walks
+    targets = tlc, large, switch, actor_model_of_a_user, raft_actors, walks
 }
 criterion_main!(benches);

@@ -38,7 +38,7 @@ const PROPERTIES: &str = "PROPERTIES";
 
 /// The directory of the specs.
 pub fn specs() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).with_file_name("specs")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../specs")
 }
 
 /// The folder of a TLA+ module and its instances.

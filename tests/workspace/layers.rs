@@ -12,15 +12,6 @@ use crate::metadata::{list, packages, text};
 
 const CHECKER: [&str; 5] = ["reports", "families", "explorer", "cli", "builder"];
 const ENGINE: [&str; 3] = ["properties", "search", "check"];
-const SYSTEM: [&str; 7] = [
-    "environment",
-    "ids",
-    "processes",
-    "model",
-    "reductions",
-    "actors",
-    "checks",
-];
 
 const NODE: [&str; 28] = [
     "compiled",
@@ -104,7 +95,6 @@ fn upward_imports(package: &str, layers: &[&str]) -> Vec<String> {
 fn each_layer_imports_only_from_the_layers_below_it() {
     assert_eq!(upward_imports("models/checker", &CHECKER), [""; 0]);
     assert_eq!(upward_imports("models/engine", &ENGINE), [""; 0]);
-    assert_eq!(upward_imports("catalogue/system", &SYSTEM), [""; 0]);
     assert_eq!(upward_imports("node", &NODE), [""; 0]);
 }
 
@@ -230,13 +220,13 @@ fn a_cycle_that_is_planted_in_a_package_is_reported() {
 
 #[test]
 fn the_shared_presentation_imports_no_model() {
-    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../catalogue/src");
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../models/catalogue/src");
     let imports = |path| forbidden_paths(&source.join(path), &["presentation"]);
     assert_eq!(imports("presentation"), [""; 0]);
     assert!(
         imports("catalogue.rs")
             .iter()
-            .any(|it| it.contains("crate::paxos"))
+            .any(|it| it.contains("crate::main_protocols"))
     );
 }
 

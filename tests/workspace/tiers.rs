@@ -25,6 +25,20 @@ fn has_nightly_test(path: &Path) -> bool {
     })
 }
 
+/// The directory of a target, or its root file if that declares no module. Such a file may share
+/// its directory with other suites.
+fn sources_of(root: &Path) -> &Path {
+    let text = fs::read_to_string(root).unwrap();
+    if text
+        .lines()
+        .any(|line| line.contains("mod ") && line.ends_with(';'))
+    {
+        root.parent().unwrap()
+    } else {
+        root
+    }
+}
+
 /// The commands that `parts` would need to run every test.
 fn missing_commands(parts: &str, aliases: &str) -> Vec<String> {
     // A command with a filter does not count. The public histories are ignored only if absent.
@@ -48,7 +62,7 @@ fn missing_commands(parts: &str, aliases: &str) -> Vec<String> {
             if !runs_on_each_change && !has("usual", name) {
                 missing.push(format!("usual {name}"));
             }
-            if has_nightly_test(Path::new(root).parent().unwrap()) && !has("ignored", name) {
+            if has_nightly_test(sources_of(Path::new(root))) && !has("ignored", name) {
                 missing.push(format!("ignored {name}"));
             }
         }

@@ -23,42 +23,15 @@ fn after(text: &str, heading: &str) -> Vec<String> {
 }
 
 #[test]
-fn a_check_under_partial_synchrony_says_that_it_skipped_liveness_and_names_the_flag() {
-    let check = "check paxos --acceptors 1 --proposers 2 --stabilises";
+fn a_check_under_asynchrony_says_that_it_skipped_liveness_and_names_the_flag() {
+    let check = "check 3pc --instance asynchronous --participants 1";
     let text = report(check, 0);
-    assert!(text.ends_with("Liveness was not checked. Add --liveness to check it.\n"));
-    let text = report(&format!("{check} --liveness"), 0);
-    text.assert_starts_with(
-        "--liveness falls back to the full search: --settles needs --stabilises",
-    );
-    text.assert_contains("\n--liveness adds --timers campaigns-asynchronous --ballots 0 ");
-    assert!(text.contains("Liveness assumes fairness of:"), "{text}");
-    assert!(text.ends_with("Liveness was checked.\n"), "{text}");
-}
-
-#[test]
-fn the_flag_keeps_the_unreliable_network_and_reports_the_most_timeouts_with_the_assumptions() {
-    let check = "check raft --terms 1 --crashes 1 --liveness";
+    text.assert_ends_with("Liveness was not checked. Add --liveness to check it.\n");
+    let check = "check 3pc --instance asynchronous --liveness";
     let text = report(check, 0);
-    text.assert_starts_with("--liveness adds --settles true --symmetry true\n");
-    let words = text.split_whitespace().collect::<Vec<_>>().join(" ");
-    for part in [
-        "network that delays, duplicates and reorders",
-        "the goal takes at most 4 timeouts (2 campaigns)",
-        "at most 1 process that the model tolerates stays down",
-    ] {
-        assert!(words.contains(part), "{text}");
-    }
-    let output = super::models(
-        &format!("{check} --format json")
-            .split(' ')
-            .collect::<Vec<_>>(),
-    );
-    let settled = &super::json_lines(&output)[0]["settled"][0];
-    for (field, value) in [("timeouts", 4), ("campaigns", 2), ("down_max", 1)] {
-        assert_eq!(settled[field], value, "{settled}");
-    }
-    assert_eq!(settled["assumptions"][3], "campaigns take turns");
+    text.assert_starts_with("--liveness adds --timers accurate\n");
+    text.assert_contains("Liveness assumes fairness of:");
+    text.assert_ends_with("Liveness was checked.\n");
 }
 
 #[test]
@@ -71,10 +44,10 @@ fn a_model_without_liveness_says_so_and_lists_no_fairness() {
         &["no liveness property"],
     );
     assert_refused(&["check", "--liveness"], &["needs a model"]);
-    let conflict = "check raft --liveness --network fifo --heartbeats false";
+    let conflict = "check 3pc --instance asynchronous --liveness --timers asynchronous";
     assert_refused(
         &conflict.split(' ').collect::<Vec<_>>(),
-        &["needs --heartbeats", "--liveness adds these flags"],
+        &["no liveness property", "--liveness adds these flags"],
     );
 }
 
@@ -84,11 +57,8 @@ fn the_flag_finds_a_liveness_property_in_every_model_that_has_one_and_at_other_s
     let names = MODELS.iter().map(|model| model.name());
     let sizes = [
         "paxos --proposers 4 --acceptors 5",
-        "paxos --ballots 0",
-        "paxos --network set",
-        "raft --servers 7 --stabilises",
-        "raft --instance three-terms",
-        "2pc --instance five",
+        "raft --servers 5",
+        "2pc --instance small",
     ];
     for model in names.filter(|name| !without.contains(name)).chain(sizes) {
         let text = report(&format!("--stop-at-states 1 check {model} --liveness"), 3);
@@ -102,13 +72,9 @@ fn the_flag_finds_a_liveness_property_in_every_model_that_has_one_and_at_other_s
 #[test]
 fn the_added_flags_make_liveness_hold() {
     for model in [
-        "paxos --acceptors 1 --proposers 3",
-        "paxos --acceptors 1 --ballots 2 --crashes 1",
-        "paxos --acceptors 1 --ballots 2 --crashes 1 --network fifo",
-        "raft --servers 2",
-        "raft --servers 2 --network fifo",
+        "paxos --acceptors 1",
+        "raft --servers 2 --terms 1",
         "ledger",
-        "membership",
         "3pc",
         "log-based --clients 0:wx",
         "write-once --clients 0:wx",
@@ -120,32 +86,19 @@ fn the_added_flags_make_liveness_hold() {
 }
 
 #[test]
-fn with_reserved_ballots_a_proposer_that_never_campaigns_again_violates_progress() {
-    let flags = "--acceptors 1 --proposers 1 --ballots 1 --ballots-left 4 --crashes 1 --learners 2 --inquiries true \
-                 --network fifo --link-max 1 --timers campaigns-asynchronous --stabilises true";
-    let paxos = quorate_checker::entry::find(MODELS, "paxos").unwrap();
-    let mutants = paxos.mutants();
-    let mut mutant = mutants
-        .into_iter()
-        .find(|it| it.mutant == "never-campaigns-again")
-        .unwrap();
-    (mutant.instance, mutant.breaks) = ("default", quorate_models::paxos::liveness::PROGRESS);
-    let settings = Default::default();
-    assert!(
-        paxos
-            .check_mutant_in(&mutant, flags, &settings)
-            .unwrap()
-            .found
-    );
-}
-
-#[test]
 fn json_says_whether_liveness_was_checked_and_why_a_violation_is_expected() {
     let of = |flags: &[&str]| {
-        let check = ["check", "2pc", "--instance", "small", "--format", "json"];
+        let check = [
+            "check",
+            "3pc",
+            "--instance",
+            "total-failure",
+            "--format",
+            "json",
+        ];
         json_lines(&models(&[&check, flags].concat())).remove(0)
     };
-    assert_eq!(of(&["--symmetry"])["liveness_checked"], false);
+    assert_eq!(of(&["--safety"])["liveness_checked"], false);
     let report = of(&[]);
     assert_eq!(report["liveness_checked"], true);
     for property in report["properties"].as_array().unwrap() {
@@ -160,14 +113,10 @@ fn json_says_whether_liveness_was_checked_and_why_a_violation_is_expected() {
 fn an_undecided_search_keeps_its_witnesses_and_offers_commands_that_run() {
     for (check, offers) in [
         (
-            "2pc --participants 5",
-            &["--symmetry true", "--participants 4"][..],
+            "3pc --participants 4 --crashes 2",
+            &["--participants 3", "--crashes 1"][..],
         ),
-        (
-            "raft --servers 5 --terms 3",
-            &["--search merging", "--servers 4", "--terms 2"],
-        ),
-        ("raft --instance election", &["--search subsumption"]),
+        ("paxos --instance actors", &[]),
     ] {
         let text = report(&format!("--stop-at-states 1500 check {check}"), 3);
         assert!(text.contains("was still finding "), "{text}");
@@ -190,15 +139,11 @@ fn an_undecided_search_keeps_its_witnesses_and_offers_commands_that_run() {
 }
 
 #[test]
-fn every_expected_violation_of_a_written_instance_has_a_reason() {
+fn every_expected_violation_of_an_instance_has_a_reason() {
     let mut count = 0;
     for model in MODELS {
         let (presentation, flags) = (model.presentation(), no_flags(*model));
-        for listed in model
-            .instances()
-            .iter()
-            .filter(|it| !it.instance.starts_with("mix-"))
-        {
+        for listed in model.instances() {
             let opened = model
                 .open(Subject::Instance(listed.instance), &flags)
                 .unwrap();
@@ -213,32 +158,9 @@ fn every_expected_violation_of_a_written_instance_has_a_reason() {
 }
 
 #[test]
-fn presumed_abort_is_explained_and_its_run_ends_with_the_undecided_coordinator() {
-    let text = report("check 2pc --participants 2", 0);
-    let lines = after(
-        &text,
-        "decides every prepared transaction: violated (expected)",
-    );
-    assert!(lines[0].starts_with("Under presumed abort,"), "{text}");
-    let facts = after(&text, "The goal is due from step 5, but never reached.");
-    assert_eq!(
-        facts[..2],
-        ["coordinator epoch 2", "participant 1 t1.1 aborted"]
-    );
-}
-
-#[test]
 fn a_counterexample_ends_with_the_parts_that_its_property_reads() {
-    let heading = "These facts break the property:";
     let told = report("check 3pc --instance partition", 0);
     told.assert_contains("In this run, coordinator commits t1.1, and participant 2 aborts t1.1.");
-
-    let facts = after(&report("mutants raft --mutant checks-no-term", 0), heading);
-    assert!(
-        facts.len() == 2 && facts[0].starts_with("server 2 leader"),
-        "{facts:?}"
-    );
-    assert!(facts[1].contains("server 3 follower of 2 in term 3, log [2:no-op 3:no-op]"));
 }
 
 #[test]

@@ -32,7 +32,7 @@ fn the_documented_commands_of_the_checker_work() {
 #[test]
 fn the_diagrams_of_three_phase_commit_in_the_guide_are_its_counterexamples() {
     let directory = Path::new(env!("CARGO_TARGET_TMPDIR"));
-    let guide = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/guide");
+    let guide = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/guide");
     let run = |arguments: &str| succeeds(&mut in_directory(PROGRAM, arguments, directory));
     for (command, subject, file) in [
         (

@@ -9,9 +9,9 @@ use serde_json::Value;
 
 mod actors;
 mod answers;
-mod combinations;
 mod documentation;
 mod http;
+mod main_protocols;
 mod newcomer;
 mod ordering;
 mod playing;
@@ -56,6 +56,9 @@ fn assert_refused(arguments: &[&str], parts: &[&str]) {
 
 const SMALL: [&str; 4] = ["check", "two-phase-commit", "--instance", "small"];
 
+/// A small instance that needs no reduction, so that every engine finds the same states.
+const LOSSY: [&str; 4] = ["check", "three-phase-commit", "--instance", "lossy"];
+
 #[test]
 fn a_check_reports_one_json_object_with_all_its_fields() {
     let output = exits_with(0, &[&SMALL[..], &["--format", "json"]].concat());
@@ -65,7 +68,7 @@ fn a_check_reports_one_json_object_with_all_its_fields() {
     assert_eq!(report["model"], "two-phase-commit");
     assert_eq!(report["instance"], "small");
     assert_eq!(report["parameters"]["participants"], 2);
-    assert_eq!(report["parameters"]["crashes"], 1);
+    assert_eq!(report["parameters"]["restarts"], 1);
     assert_eq!(report["exhausted"], true);
     for count in ["unique", "generated", "depth"] {
         assert!(report["states"][count].as_u64() > Some(1), "{report}");
@@ -84,15 +87,21 @@ fn a_check_reports_one_json_object_with_all_its_fields() {
 
 #[test]
 fn a_mutant_reports_one_json_object_with_all_its_fields() {
-    let output = models(&["mutants", "--mutant", "any-yes-commits", "--format", "json"]);
+    let output = models(&[
+        "mutants",
+        "--mutant",
+        "majority-commits",
+        "--format",
+        "json",
+    ]);
     assert_eq!(code(&output), 0);
     let [report] = &json_lines(&output)[..] else {
         panic!("one line");
     };
     assert_eq!(report["model"], "two-phase-commit");
-    assert_eq!(report["mutant"], "any-yes-commits");
-    assert_eq!(report["breaks"], "validity (AC3)");
-    assert_eq!(report["instance"], "no-crash");
+    assert_eq!(report["mutant"], "majority-commits");
+    assert_eq!(report["breaks"], "validity");
+    assert_eq!(report["instance"], "actors");
     assert_eq!(report["found"], true);
     assert!(report["steps"].as_u64() > Some(1));
     assert!(report["seconds"].is_number());
@@ -100,20 +109,13 @@ fn a_mutant_reports_one_json_object_with_all_its_fields() {
 
 #[test]
 fn a_mutants_report_is_a_run_that_a_person_can_read_and_says_where_to_see_it() {
-    let output = models(&[
-        "mutants",
-        "two-phase-commit",
-        "--mutant",
-        "own-abort-not-forced",
-    ]);
-    let text = String::from_utf8_lossy(&output.stdout);
-    text.assert_contains_all(&[
-        "participant 2 crashes",
-        "loses Aborted(t1.1), which was not yet durable",
-        "Final state:",
-        "coordinator    epoch 1",
-        "cargo catalogue explore two-phase-commit --mutant own-abort-not-forced",
-        "http://127.0.0.1:3000/?model=two-phase-commit&mutant=own-abort-not-forced#/steps/0/",
+    let output = exits_with(0, &words("mutants 3pc --mutant own-abort-not-forced"));
+    String::from_utf8_lossy(&output.stdout).assert_contains_all(&[
+        " crashes",
+        "coordinator receives Begin from client",
+        "In this run, ",
+        "cargo catalogue explore three-phase-commit --mutant own-abort-not-forced",
+        "http://127.0.0.1:3000/?model=three-phase-commit&mutant=own-abort-not-forced#/steps/0/",
     ]);
 }
 
@@ -144,7 +146,7 @@ fn a_model_checked_without_an_instance_reports_what_a_decision_costs_an_object_f
 #[test]
 fn a_search_out_of_memory_is_exit_code_3_and_says_so_and_decides_nothing() {
     for engine in ["quorate", "stateright-bfs", "stateright-dfs"] {
-        let large = ["check", "two-phase-commit", "--instance", "large"];
+        let large = ["check", "three-phase-commit", "--participants", "6"];
         let limit = ["--memory", "1", "--engine", engine];
         let output = models(&[&large[..], &limit, &["--format", "json"]].concat());
         assert_eq!(code(&output), 3, "{engine}");
@@ -159,73 +161,52 @@ fn a_search_out_of_memory_is_exit_code_3_and_says_so_and_decides_nothing() {
 
 #[test]
 fn flags_mean_the_same_before_and_after_the_models_name() {
-    let flags = ["--instance", "small", "--engine", "stateright-dfs"];
-    let before = [
-        &["check"],
-        &flags[..],
-        &["two-phase-commit", "--format", "json"],
-    ]
-    .concat();
-    let after = [
-        &["check", "two-phase-commit"],
-        &flags[..],
-        &["--format", "json"],
-    ]
-    .concat();
+    let flags = ["--instance", "lossy", "--engine", "stateright-dfs"];
+    let before = [&["check"], &flags[..], &["3pc", "--format", "json"]].concat();
+    let after = [&["check", "3pc"], &flags[..], &["--format", "json"]].concat();
     for arguments in [before, after] {
         let reports = json_lines(&models(&arguments));
         assert_eq!(reports.len(), 1, "{arguments:?}");
-        assert_eq!(reports[0]["instance"], "small");
+        assert_eq!(reports[0]["instance"], "lossy");
         assert_eq!(reports[0]["engine"], "stateright-dfs");
     }
 }
 
 #[test]
 fn assumptions_about_time_are_flags_and_parameters() {
-    for (flags, timers, stabilises) in [
-        (&["--timers", "accurate"][..], "accurate", false),
-        (&["--stabilises"], "asynchronous", true),
-    ] {
-        let output = exits_with(0, &[&SMALL[..], flags, &["--format", "json"]].concat());
-        let parameters = &json_lines(&output)[0]["parameters"];
-        assert_eq!(parameters["timers"], timers);
-        assert_eq!(parameters["stabilises"], stabilises);
+    for timers in ["accurate", "asynchronous"] {
+        let check = "check 3pc --instance failure-free --participants 1 --format json --timers";
+        let output = exits_with(0, &words(&format!("{check} {timers}")));
+        assert_eq!(json_lines(&output)[0]["parameters"]["timers"], timers);
     }
 }
 
 #[test]
 fn partitions_are_flags_and_parameters_and_claims_take_them_into_account() {
-    let heals = "healing of the network";
-    for (flags, partitions, fair) in [
-        (&["--heals", "false"][..], 0, false),
-        (&["--partitions", "1"], 1, true),
-        (&["--partitions", "1", "--heals", "false"], 1, false),
-    ] {
-        let output = models(&[&SMALL[..], flags, &["--format", "json"]].concat());
-        assert_eq!(code(&output), 0, "{flags:?}");
+    for partition in [false, true] {
+        let check = "check 3pc --instance failure-free --format json --partition";
+        let output = exits_with(0, &words(&format!("{check} {partition}")));
         let report = &json_lines(&output)[0];
-        assert_eq!(report["parameters"]["partitions"], partitions);
-        assert_eq!(report["parameters"]["heals"], !flags.contains(&"--heals"));
-        let fairness = report["fairness"].to_string();
-        assert_eq!(fairness.contains(heals), fair, "{flags:?}: {fairness}");
+        assert_eq!(report["parameters"]["partition"], partition);
+        assert_eq!(report["properties"][0]["expected"], !partition);
     }
 }
 
 #[test]
 fn an_instance_with_other_parameters_is_not_reported_under_its_name_alone() {
     let changed = ["--participants", "1", "--crashes", "0", "--format", "json"];
-    let output = models(&[&SMALL[..], &changed].concat());
+    let output = models(&[&LOSSY[..], &changed].concat());
     assert_eq!(
         json_lines(&output)[0]["instance"],
-        "small crashes=0 participants=1"
+        "lossy crashes=0 participants=1"
     );
 }
 
 #[test]
 fn stateright_engines_report_the_same_counts_and_leave_out_properties_of_steps() {
-    let ours = json_lines(&models(&[&SMALL[..], &["--format", "json"]].concat()));
+    let ours = json_lines(&models(&[&LOSSY[..], &["--format", "json"]].concat()));
     for engine in ["stateright-bfs", "stateright-dfs"] {
-        let with = [&SMALL[..], &["--engine", engine, "--format", "json"]].concat();
+        let with = [&LOSSY[..], &["--engine", engine, "--format", "json"]].concat();
         let output = exits_with(0, &with);
         let theirs = &json_lines(&output)[0];
         assert_eq!(theirs["states"]["unique"], ours[0]["states"]["unique"]);
@@ -245,35 +226,44 @@ fn stateright_engines_report_the_same_counts_and_leave_out_properties_of_steps()
 }
 
 #[test]
-fn a_leader_that_steps_down_after_lost_messages_has_not_been_deposed() {
-    for model in ["raft --terms 1", "multi-paxos --ballots 1"] {
-        let line = format!(
-            "check {model} --servers 2 --commands 0 --crashes 0 --pre-vote --heartbeats \
-             --check-quorum 2 --timers accurate --drops 6 --network fifo --link-max 2"
-        );
-        let output = models(&Vec::from_iter(line.split(' ')));
-        let text = String::from_utf8_lossy(&output.stdout);
-        assert_eq!(code(&output), 0, "{text}");
-        assert!(text.contains("No candidate deposes a leader"), "{text}");
-    }
-}
-
-#[test]
 fn a_single_server_of_multi_paxos_passes_with_pre_vote() {
-    let output = models(&["check", "multi-paxos", "--servers", "1", "--pre-vote"]);
+    let output = models(&["check", "multi-paxos", "--servers", "1", "--deployed"]);
     let text = String::from_utf8_lossy(&output.stdout);
     assert_eq!(code(&output), 0, "{text}");
 }
 
 #[test]
 fn the_number_of_threads_does_not_change_the_report() {
-    let report = |threads: &str| {
-        let with = [&SMALL[..], &["--threads", threads, "--format", "json"]].concat();
-        let mut report = json_lines(&models(&with)).remove(0);
-        report["seconds"].take();
-        report
+    for check in [SMALL, LOSSY] {
+        let report = |threads: &str| {
+            let with = [&check[..], &["--threads", threads, "--format", "json"]].concat();
+            let mut report = json_lines(&models(&with)).remove(0);
+            report["seconds"].take();
+            report
+        };
+        assert_eq!(report("1"), report("4"));
+    }
+}
+
+#[test]
+fn deep_adds_only_the_deep_instances() {
+    let checked = |flags: &str| {
+        let output = models(&words(&format!(
+            "check 2pc --stop-at-states 1 --format json{flags}"
+        )));
+        let lines = json_lines(&output).into_iter();
+        Vec::from_iter(lines.filter_map(|it| it["instance"].as_str().map(str::to_owned)))
     };
-    assert_eq!(report("1"), report("4"));
+    let (usual, mut deep) = (checked(""), checked(" --deep"));
+    assert!(usual.len() > 1 && usual.iter().all(|it| deep.contains(it)));
+    deep.retain(|it| !usual.contains(it));
+    // `small` and `refinement-walks` are not default instances either.
+    assert_eq!(deep, ["large-refinement"]);
+    assert_refused(
+        &words("check raft --deep --instance actors"),
+        &["omit --instance"],
+    );
+    assert_refused(&words("mutants --deep"), &["only to check"]);
 }
 
 #[test]
@@ -282,7 +272,7 @@ fn list_names_models_and_of_a_model_its_instances_and_mutants() {
         (&["list"][..], ["two-phase-commit", "raft", "sketches"]),
         (
             &["list", "two-phase-commit"],
-            ["no-crash", "large", "aborts-in-doubt"],
+            ["gone-for-good", "large-refinement", "aborts-in-doubt"],
         ),
     ] {
         let output = exits_with(0, arguments);
@@ -300,7 +290,7 @@ fn unknown_names_are_refused_with_the_known_ones_or_where_to_find_them() {
         &["'two-phase'", "two-phase-commit"],
     );
     let instance = ["check", "two-phase-commit", "--instance", "smal"];
-    assert_refused(&instance, &["'smal'", "'small'", "`list MODEL`"]);
+    assert_refused(&instance, &["'smal'", "'small'"]);
     let instance = ["check", "registers", "--instance", "tiny"];
     assert_refused(&instance, &["'tiny'", "default"]);
     assert_refused(
@@ -320,77 +310,44 @@ fn unknown_names_are_refused_with_the_known_ones_or_where_to_find_them() {
     let explored = ["explore", "two-phase-commit", "--mutant", "nothing"];
     assert_refused(&explored, &["'nothing'", "`list MODEL`"]);
     assert_refused(
-        &[&SMALL[..], &["--network", "pipe"]].concat(),
-        &["pipe", "set", "fifo"],
+        &[&SMALL[..], &["--lost-writes", "some"]].concat(),
+        &["some", "lazy", "none"],
     );
 }
 
 #[test]
 fn parameters_that_make_no_sense_are_refused_with_the_reason() {
-    let cases: &[(&[&str], &str)] = &[
+    for (flags, reason) in [
+        ("2pc --participants 0", "0 is not in 1..=16"),
+        ("2pc --transactions 0", "0 is not in 1..=3"),
+        ("3pc --participants 0", "use 1 to 15"),
+        ("3pc --participants 16", "use 1 to 15"),
+        ("3pc --transactions 0", "use 1 or 2"),
+        ("3pc --successive", "needs --transactions 2"),
+        ("3pc --timers asynchronous", "just a slow one"),
         (
-            &["--participants", "0"],
-            "--participants must be at least 1",
+            "3pc --timers asynchronous --losses 1",
+            "already loses any number",
         ),
-        (&["--participants", "16"], "the maximum is 15"),
-        (
-            &["--transactions", "0"],
-            "--transactions must be at least 1",
-        ),
-        (
-            &["--crashes", "9", "--down-max", "9"],
-            "more than the 3 processes",
-        ),
-        (&["--crashes", "1", "--down-max", "0"], "can never happen"),
-        (
-            &["--crashes", "4", "--recovery", "false"],
-            "without recovery",
-        ),
-        (
-            &["--partitions", "2", "--heals", "false"],
-            "use --partitions 1",
-        ),
-        (
-            &["--partitions", "1", "--heals", "false", "--stabilises"],
-            "conflicts with --heals false",
-        ),
-        (&["--copies-max", "2"], "no meaning on a set network"),
-        (
-            &["--network", "bag", "--copies-max", "0"],
-            "lose every message",
-        ),
-        (&["--pending-max", "0"], "never let a process take an input"),
-        (
-            &["--timers", "accurate", "--stabilises", "true"],
-            "accurate from the start",
-        ),
-        (
-            &["--timers", "never", "--stabilises"],
-            "conflicts with --timers never",
-        ),
-        (
-            &["--framework", "actor-model", "--disk", "buffered"],
-            "ActorModel has no buffered disk",
-        ),
-        (&["--crashes", "many"], "many"),
-        (&["--memory", "0"], "0"),
-        (&["--threads", "0"], "0"),
-    ];
-    for (flags, reason) in cases {
-        assert_refused(&[&SMALL[..], flags].concat(), &[reason]);
+        ("3pc --crashes many", "many"),
+        ("3pc --memory 0", "0"),
+        ("3pc --threads 0", "0"),
+    ] {
+        assert_refused(&words(&format!("check {flags}")), &[reason]);
     }
 }
 
 #[test]
 fn flags_without_an_instance_change_the_first_one_of_a_model_that_has_none_called_default() {
-    let output = exits_with(0, &["check", "raft", "--terms", "1", "--format", "json"]);
-    let report = &json_lines(&output)[0];
-    let instance = report["instance"].as_str().expect("a name");
-    assert!(instance.starts_with("replication "), "{report}");
-    assert_eq!(report["parameters"]["terms"], 1);
+    let check = "check roster --crashes 0 --format json";
+    let report = json_lines(&exits_with(0, &words(check))).remove(0);
+    report["instance"]
+        .as_str()
+        .expect("a name")
+        .assert_starts_with("add ");
+    assert_eq!(report["parameters"]["crashes"], 0);
     // The default instance can also be selected by name.
-    let by_name = ["check", "raft", "--instance", "default", "--terms", "1"];
-    let output = models(&[&by_name[..], &["--format", "json"]].concat());
+    let output = models(&words(&format!("{check} --instance default")));
     assert_eq!(json_lines(&output)[0]["instance"], report["instance"]);
 }
 
@@ -436,7 +393,7 @@ fn explore_says_what_it_serves_and_where_and_serves_the_model_there() {
         .trim()
         .trim_start_matches("http://")
         .trim_end_matches('/');
-    quorate_test_support::http::get(host, "/.status").assert_contains("agreement (AC1)");
+    quorate_test_support::http::get(host, "/.status").assert_contains("agreement");
 }
 
 #[test]
@@ -447,7 +404,7 @@ fn draw_writes_a_run_as_a_picture_and_refuses_one_that_the_model_does_not_have()
     assert_eq!(code(&models(&[&draw[..], &to_file].concat())), 0);
     let picture = std::fs::read_to_string(&file).expect("a picture");
     picture.assert_starts_with("<svg");
-    picture.assert_contains("Begun(t1.1)");
+    picture.assert_contains("Begin");
     assert_refused(
         &[&draw[..], &["0/99"]].concat(),
         &["step 1 has no action 99"],
@@ -472,7 +429,7 @@ fn explore_refuses_an_address_that_is_in_use_or_none_and_asks_for_another() {
 #[test]
 fn fingerprints_of_128_bits_count_the_same_states_with_less_doubt() {
     let reports = ["64", "128"].map(|bits| {
-        let output = models(&[&SMALL[..], &["--format", "json", "--fingerprint", bits]].concat());
+        let output = models(&[&LOSSY[..], &["--format", "json", "--fingerprint", bits]].concat());
         assert_eq!(code(&output), 0);
         json_lines(&output).remove(0)
     });
@@ -484,28 +441,20 @@ fn fingerprints_of_128_bits_count_the_same_states_with_less_doubt() {
 }
 
 /// An instance that takes more than ten seconds to search exhaustively.
-const ENDLESS: [&str; 16] = [
-    "check",
-    "two-phase-commit",
-    "--participants",
-    "6",
-    "--transactions",
-    "3",
-    "--crashes",
-    "3",
-    "--down-max",
-    "3",
-    "--drops",
-    "3",
-    "--timers",
-    "never",
-    "--format",
-    "json",
-];
+const ENDLESS: &str = "check 3pc --participants 6 --crashes 3 --format json";
+
+#[test]
+fn a_search_that_reaches_the_limit_on_states_is_undecided() {
+    let output = exits_with(
+        3,
+        &[&LOSSY[..], &words("--stop-at-states 100 --format json")].concat(),
+    );
+    assert_eq!(json_lines(&output)[0]["stopped"], "at the limit on states");
+}
 
 #[test]
 fn a_search_out_of_time_is_not_exhausted_and_says_how_far_it_came() {
-    let output = exits_with(3, &[&ENDLESS[..], &["--time", "1"]].concat());
+    let output = exits_with(3, &words(&format!("{ENDLESS} --time 1")));
     let report = json_lines(&output).remove(0);
     assert_eq!(report["exhausted"], false);
     assert_eq!(report["stopped"], "at the time limit");
@@ -523,24 +472,19 @@ fn a_search_out_of_time_is_not_exhausted_and_says_how_far_it_came() {
 
 #[test]
 fn a_claim_about_fair_runs_comes_with_its_fairness_and_a_run_that_goes_on_for_ever() {
-    let check = [
-        "check",
-        "two-phase-commit",
-        "--instance",
-        "one-gone-for-good",
-    ];
+    let check = ["check", "two-phase-commit", "--instance", "gone-for-good"];
     let output = exits_with(0, &[&check[..], &["--format", "json"]].concat());
     let report = json_lines(&output).remove(0);
     let fairness = report["fairness"].as_array().expect("a list");
     assert!(
         fairness
             .iter()
-            .all(|f| f["name"].is_string() && f["strength"] == "weak")
+            .all(|f| f["name"].is_string() && f["strength"].is_string())
     );
     let properties = report["properties"].as_array().expect("a list");
     let blocks = properties
         .iter()
-        .find(|p| p["kind"] == "leads to" && p["holds"] == false);
+        .find(|p| p["kind"] == "eventually always" && p["holds"] == false);
     let blocks = blocks.expect("two-phase commit blocks");
     let run = &blocks["counterexample"];
     let steps = run["steps"].as_array().expect("a run");

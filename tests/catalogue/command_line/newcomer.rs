@@ -8,14 +8,8 @@ use super::{PROGRAM, assert_refused, json_lines, models};
 
 #[test]
 fn a_reduction_that_has_nothing_to_remove_does_not_fail_a_check() {
-    for model in ["raft --servers 1", "membership --terms 1"] {
-        let output = models(&words(&format!("check {model} --format json")));
-        assert_eq!(output.status.code(), Some(0), "{model}");
-        let report = &json_lines(&output)[0];
-        let mut verdicts = report["properties"].as_array().unwrap().iter();
-        assert!(verdicts.any(|it| it["kind"] == "reduction" && it["vacuous"] == true));
-    }
-    let (_, text) = interleaved("check raft --servers 1");
+    let (status, text) = interleaved("check raft --servers 1");
+    assert_eq!(status, Some(0), "{text}");
     text.assert_contains("Passed");
     text.assert_lacks("vacuous");
 }
@@ -62,14 +56,14 @@ fn a_search_by_subsumption_announces_a_violation() {
 #[test]
 fn explore_accepts_the_flags_of_check_before_and_after_the_model() {
     for arguments in [
-        "raft --servers 2 --liveness --engine quorate --property leader",
-        "--liveness --instance replication raft --servers 2",
-        "raft --servers 2 --liveness --stateright",
+        "3pc --instance asynchronous --liveness --engine quorate --property decides",
+        "--liveness --instance asynchronous 3pc --participants 1",
+        "3pc --instance asynchronous --liveness --stateright",
     ] {
         let subject = Explorer::start(arguments).json("GET /api/subject");
         let mut claims = subject["claims"].as_array().unwrap().iter();
         assert!(
-            claims.any(|it| it["kind"] == "eventually always"),
+            claims.any(|it| it["name"] == "whoever does not fail decides: non-blocking"),
             "{arguments}"
         );
     }
@@ -79,19 +73,10 @@ fn explore_accepts_the_flags_of_check_before_and_after_the_model() {
         &["no property 'typo'"],
     );
     for command in ["draw", "export"] {
-        let output = models(&words(&format!("{command} raft --liveness --run 0/0")));
+        let output = models(&words(&format!(
+            "{command} 3pc --instance asynchronous --liveness --run 0/0"
+        )));
         assert!(output.status.success() && output.stderr.starts_with(b"--liveness adds"));
-    }
-}
-
-#[test]
-fn staterights_explorer_takes_parameters_that_the_actor_model_refuses() {
-    for flags in ["paxos --symmetry", "raft --disk buffered"] {
-        let explorer = Explorer::start(&format!("{flags} --stateright"));
-        assert!(
-            explorer.json("GET /.status")["model"].is_string(),
-            "{flags}"
-        );
     }
 }
 
@@ -99,16 +84,12 @@ fn staterights_explorer_takes_parameters_that_the_actor_model_refuses() {
 fn an_error_says_which_of_its_flags_come_from_the_instance() {
     for (arguments, source) in [
         (
-            "explore 2pc --down-max 0",
-            "'default', which has --crashes 1:",
+            "explore 3pc --timers asynchronous",
+            "'default', which has --crashes 2, --recovery false:",
         ),
         (
-            "check raft --instance two-commands --crashes 0",
-            "which has --any-restarts true:",
-        ),
-        (
-            "check raft --instance two-commands --network fifo",
-            "--settles true",
+            "check 3pc --instance lossy --timers asynchronous",
+            "which has --losses 1",
         ),
         (
             "simulate log-based --processes 1",
@@ -117,11 +98,11 @@ fn an_error_says_which_of_its_flags_come_from_the_instance() {
     ] {
         assert_refused(&words(arguments), &[source]);
     }
-    let output = models(&words("check 2pc --crashes 1 --down-max 2"));
+    let output = models(&words("check 3pc --participants 16"));
     assert!(
         output
             .stderr
-            .starts_with(b"error: --down-max 2 is more than")
+            .starts_with(b"error: --participants 16 is out of range")
     );
 }
 
@@ -146,23 +127,19 @@ fn no_unknown_flag_leads_to_the_tip_deep() {
 #[test]
 fn the_values_of_paxos_are_letters_in_reports_diagrams_and_panels() {
     let (_, run) = interleaved("mutants paxos --mutant counts-old-promises");
-    let (_, diagram) = interleaved("draw paxos --run 0/0/1");
+    let (_, diagram) = interleaved("draw paxos --run 0/1");
     let (_, sketch) = interleaved("check sketches --instance paxos-accepted");
     let panels = Explorer::start("paxos")
-        .json("GET /api/run/0/0")
+        .json("GET /api/run/0/1")
         .to_string();
     for (text, parts) in [
         (
             run,
-            &[
-                "Propose(B)",
-                "Campaign(b1.0 for B)",
-                "b2.0 for B: accepting B",
-            ][..],
+            &["Propose('B')", "campaign b1.1 for 'B'", "accepting 'B'"][..],
         ),
-        (diagram, &["Propose(B)"]),
+        (diagram, &["Propose('B')"]),
         (sketch, &["Propose('A')", "Accept(b1.1, 'B')", "accepted B"]),
-        (panels, &["Propose(B)", "proposal B"]),
+        (panels, &["Propose('B')", "for 'B'"]),
     ] {
         let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
         parts

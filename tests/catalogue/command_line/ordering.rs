@@ -17,8 +17,9 @@ fn section<'a>(text: &'a str, heading: &str) -> Vec<&'a str> {
 }
 
 #[test]
-fn every_model_has_five_main_parameters_and_a_group_for_each_other_one() {
-    for model in MODELS {
+fn every_model_with_its_own_flags_has_five_main_parameters_and_a_group_for_each_other_one() {
+    // The four main protocols come first, and have the flags and groups of `cargo actors check`.
+    for model in &MODELS[4..] {
         let (name, groups) = (model.name(), model.presentation().parameter_groups);
         let command = model.flags(clap::Command::new(name));
         let flags: Vec<&str> = command
@@ -36,19 +37,19 @@ fn every_model_has_five_main_parameters_and_a_group_for_each_other_one() {
 
 #[test]
 fn help_shows_the_headline_instances_and_the_main_parameters_first() {
-    let help = printed(&["check", "raft", "-h"]);
+    let help = printed(&["check", "3pc", "-h"]);
     assert_eq!(
         section(&help, "Main parameters:"),
         [
-            "--servers",
-            "--terms",
-            "--commands",
+            "--participants",
+            "--transactions",
+            "--on-failure",
             "--crashes",
-            "--network"
+            "--partition"
         ]
     );
     let parts = [
-        "Headline instances: replication, two-commands",
+        "Headline instances: default, three, partition",
         "Main parameters:",
         "Faults:",
         "--threads",

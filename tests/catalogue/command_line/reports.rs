@@ -30,12 +30,10 @@ fn names(report: &Value) -> Vec<&str> {
 
 #[test]
 fn the_report_of_an_instance_begins_with_its_bounds_and_gives_each_verdict() {
-    let text = printed_in(200, "check raft --instance endless-elections");
+    let text = printed_in(200, "check raft --instance split-votes");
     assert_eq!(
         text.lines().next().unwrap(),
-        "raft endless-elections: 3 servers, any number of terms, a lead of at most 3 terms, \
-         elections only; no crashes; FIFO network, 1 message per link; atomic disks; \
-         asynchronous timeouts."
+        "raft split-votes: 3 servers, any number of terms, one term at a time."
     );
     let row = |title: &str| {
         let row = text.lines().find_map(|line| line.strip_suffix(title));
@@ -44,7 +42,12 @@ fn the_report_of_an_instance_begins_with_its_bounds_and_gives_each_verdict() {
             .collect::<Vec<_>>()
             .join(" ")
     };
-    assert_eq!(row("A leader is elected"), "holds reachability");
+    assert_eq!(
+        row("have the same steps (one class in eight is asked)")
+            .split(' ')
+            .next(),
+        Some("holds")
+    );
     assert_eq!(
         row("A leader is eventually elected (asynchrony)"),
         "violated (expected) liveness"
@@ -65,9 +68,9 @@ fn bounds_use_the_words_of_each_protocol() {
 
 #[test]
 fn an_unfinished_search_shows_holds_only_for_a_witness() {
-    let command = "check 2pc --instance large --memory 8";
+    let command = "check 3pc --instance large --stop-at-states 2000";
     // The last assertion would be vacuous if no property held. So first confirm that the search
-    // proves some property before it runs out of memory.
+    // proves some property before it reaches the limit.
     let json = report(command);
     let mut properties = json["properties"].as_array().unwrap().iter();
     assert!(properties.any(|p| p["holds"] == true), "{json}");
@@ -83,7 +86,7 @@ fn an_unfinished_search_shows_holds_only_for_a_witness() {
 fn reports_fit_the_terminal_and_keep_numbers_whole() {
     for columns in [40, 60, 80] {
         for command in [
-            "check raft --instance election",
+            "check raft --instance split-votes",
             "check ledger -v --memory 1",
         ] {
             let text = printed_in(columns, command);
@@ -96,65 +99,52 @@ fn reports_fit_the_terminal_and_keep_numbers_whole() {
                     "{columns}: {line}"
                 );
             }
-            assert_eq!(text.contains("111,877"), command.contains("raft"), "{text}");
+            assert_eq!(text.contains("4,063"), command.contains("raft"), "{text}");
         }
     }
 }
 
 #[test]
-fn list_takes_one_line_for_each_written_instance_and_mutant() {
-    let items = json_lines(&models(&["list", "raft", "--format", "json"]));
-    let is_generated = |item: &&Value| {
-        item["mutant"].is_null() && item["instance"].as_str().unwrap().starts_with("mix-")
-    };
-    let generated = items.iter().filter(is_generated).count();
-    let items = items.len() - generated;
+fn list_takes_one_line_for_each_instance_and_mutant() {
+    let items = json_lines(&models(&["list", "raft", "--format", "json"])).len();
     let text = printed("list raft");
     let indented = text.lines().filter(|line| line.starts_with("  "));
     assert_eq!(indented.count(), items);
     assert!(text.lines().count() < items + 15);
-    assert!(text.contains(&format!("Generated instances: {generated} ")));
     assert!(text.lines().all(|line| line.chars().count() <= 80));
-    let verbose = printed("list raft --verbose");
-    assert!(verbose.contains("flags: --crashes 1"));
-    assert_eq!(verbose.matches("\n  mix-").count(), generated);
+    assert!(printed("list raft --verbose").contains("flags: --refinement"));
 }
 
 #[test]
 fn a_property_is_selected_by_its_name_its_title_or_a_part_of_its_title() {
-    let all = report("check 2pc --instance small");
+    let all = report("check 3pc --instance lossy");
     let first = &all["properties"][0];
     assert_eq!(first["name"], "agreement (AC1)");
     let title = "All processes that decide reach the same decision (AC1)";
     assert_eq!(first["title"], title);
     for text in ["agreement (AC1)", "agreement", title, "SAME DECISION"] {
-        let mut arguments = words("check 2pc --instance small --format json --property");
+        let mut arguments = words("check 3pc --instance lossy --format json --property");
         arguments.push(text);
         let one = json_lines(&models(&arguments)).remove(0);
         assert_eq!(names(&one), ["agreement (AC1)"]);
         assert_eq!(one["states"], all["states"]);
     }
-    for instance in ["small --engine stateright-dfs", "actor-model"] {
-        let two = format!("check --property (AC1) 2pc --instance {instance} --property (AC3)");
+    for instance in ["lossy --engine stateright-dfs", "lossy"] {
+        let two = format!("check --property (AC1) 3pc --instance {instance} --property (AC3)");
         let two = report(&two);
-        let mut selected = names(&two);
-        selected.retain(|name| !name.starts_with("the ActorModel"));
-        assert_eq!(selected, ["agreement (AC1)", "validity (AC3)"]);
+        assert_eq!(names(&two), ["agreement (AC1)", "validity (AC3)"]);
     }
-    let unknown = words("check 2pc --instance small --property happiness");
+    let unknown = words("check 3pc --instance lossy --property happiness");
     assert_refused(&unknown, &["'happiness'", title]);
-    for skipping in ["--symmetry", "--engine stateright-bfs"] {
-        let nothing = format!("check 2pc --instance small {skipping} --property eventually");
-        assert_refused(&words(&nothing), &["'eventually'", "skips liveness"]);
-    }
+    let nothing = "check 3pc --instance lossy --engine stateright-bfs --property eventually";
+    assert_refused(&words(nothing), &["'eventually'", "skips liveness"]);
 }
 
 #[test]
 fn selecting_a_property_keeps_the_checks_of_reductions_and_skips_instances_without_it() {
-    let all = report("check raft --instance endless-elections");
-    let one = report("check raft --instance endless-elections --property asynchrony");
-    let (all, one) = (names(&all), names(&one));
-    assert_eq!(one, all[all.len() - 3..]);
+    let all = report("check 2pc --instance small");
+    let one = report("check 2pc --instance small --property stability");
+    assert_eq!(names(&one), ["stability", *names(&all).last().unwrap()]);
     let reports = json_lines(&models(&words(
         "check 3pc --property partition --format json",
     )));
@@ -164,18 +154,16 @@ fn selecting_a_property_keeps_the_checks_of_reductions_and_skips_instances_witho
 
 #[test]
 fn a_boolean_flag_needs_no_value_and_a_run_without_liveness_says_so_last() {
-    let (bare, full) = (
-        "--symmetry --cooperative",
-        "--symmetry true --cooperative true",
-    );
-    let [bare, full] = [bare, full].map(|flags| format!("check 2pc --instance small {flags}"));
+    let (bare, full) = ("--aborts --duplicates", "--aborts true --duplicates true");
+    let check = "check 3pc --instance failure-free --participants 1";
+    let [bare, full] = [bare, full].map(|flags| format!("{check} {flags}"));
     assert_eq!(report(&bare)["parameters"], report(&full)["parameters"]);
-    assert_eq!(report(&bare)["parameters"]["symmetry"], true);
+    assert_eq!(report(&bare)["parameters"]["aborts"], true);
     let last = |command: &str| printed(command).lines().last().unwrap().to_owned();
     for skipping in [
-        &bare,
-        "check 2pc --instance small --engine stateright-bfs",
-        "simulate 2pc --seeds 1",
+        "check raft --servers 2 --terms 1 --rounds",
+        "check 3pc --instance lossy --engine stateright-bfs",
+        "simulate 3pc --seeds 1",
     ] {
         assert!(
             last(skipping).starts_with("Liveness was not checked"),
@@ -187,7 +175,7 @@ fn a_boolean_flag_needs_no_value_and_a_run_without_liveness_says_so_last() {
 
 #[test]
 fn the_printed_seed_repeats_the_walk_that_found_a_violation() {
-    let command = "simulate 2pc --mutant aborts-in-doubt --steps 12";
+    let command = "simulate 3pc --mutant deadline-commits --steps 6";
     let found = report(&format!("{command} --seed 1000 --seeds 100000"));
     let seed = found["last_seed"].as_u64().unwrap();
     assert!(found["found"] == true && seed > 1000, "{found}");
@@ -250,33 +238,4 @@ fn help_and_hints_say_cargo_catalogue_only_if_cargo_runs_this_package() {
             assert!(text.contains(&format!("{before} {name} ")), "{text}");
         }
     }
-}
-
-#[test]
-fn a_swarm_of_raft_reaches_reads_and_commits_and_refuses_other_parameters() {
-    let output = models(&words(
-        "simulate raft --swarm --seeds 12 --steps 1500 --format json",
-    ));
-    assert_eq!(code(&output), 0);
-    let report = json_lines(&output).remove(0);
-    assert_eq!(
-        (&report["instance"], &report["last_seed"]),
-        (&"swarm".into(), &11.into())
-    );
-    for event in [
-        "a read is answered",
-        "a client is answered",
-        "a command is committed",
-    ] {
-        let mut properties = report["properties"].as_array().expect("a list").iter();
-        assert!(
-            properties.any(|p| p["name"] == event && p["holds"] == true),
-            "{event}"
-        );
-    }
-    assert_refused(
-        &words("simulate raft --swarm --servers 3"),
-        &["chooses the parameters"],
-    );
-    assert_refused(&words("simulate ledger --swarm"), &["ledger has no swarm"]);
 }

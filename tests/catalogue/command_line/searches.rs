@@ -36,15 +36,14 @@ fn a_model_is_summarised_before_the_next_one_is_reported() {
 
 #[test]
 fn a_report_names_subsumption_and_a_flag_turns_it_off() {
-    let (status, text) = interleaved("check raft --terms 1");
+    let check = "check 3pc --instance asynchronous --participants 1";
+    let subsumed = " distinct apart from their messages in flight)";
+    let (status, text) = interleaved(check);
     assert_eq!(status, Some(0), "{text}");
-    text.assert_contains(" distinct apart from their messages in flight)");
-    let (status, text) = interleaved("--search full check raft --terms 1");
-    assert!(
-        status == Some(0) && !text.contains("maximal") && !text.contains("symmetr"),
-        "{text}"
-    );
-    let (_, text) = interleaved("--search subsumption check raft --terms 1 --network fifo");
-    text.assert_contains("instead of subsumption: it needs --network set");
-    assert_eq!(interleaved("--search merging simulate raft").0, Some(2));
+    text.assert_contains(subsumed);
+    let (status, text) = interleaved(&format!("--search full {check}"));
+    assert_eq!(status, Some(0), "{text}");
+    text.assert_lacks(subsumed);
+    let (_, text) = interleaved("--search subsumption check 3pc --instance failure-free");
+    text.assert_contains("instead of subsumption: ");
 }

@@ -110,14 +110,14 @@ fn the_front_page_has_cards_unless_the_command_line_names_a_model() {
     let shows_cards =
         |arguments| Explorer::start(arguments).json("GET /api/front")["shows_cards"].take();
     assert_eq!([shows_cards(""), shows_cards("raft")], [true, false]);
-    let parameters = Explorer::start("raft --servers 2 --pre-vote").json("GET /api/parameters");
-    let query = "model=raft&instance=default&--servers=2&--pre-vote=true";
+    let parameters = Explorer::start("raft --servers 2 --deployed").json("GET /api/parameters");
+    let query = "model=raft&instance=default&--servers=2&--deployed=";
     assert_eq!(parameters["query"], query);
 }
 
 #[test]
 fn the_explorer_opens_a_violation_after_stabilisation() {
-    let mutant = "--mutant heartbeat-without-commit";
+    let mutant = "--mutant ignores-commit-index";
     let text = models(
         &format!("mutants raft {mutant}")
             .split(' ')
@@ -138,13 +138,15 @@ fn the_explorer_opens_a_violation_after_stabilisation() {
 
 #[test]
 fn a_printed_link_opens_its_run_in_an_explorer_of_another_model() {
-    let check = "check raft --instance endless-elections --ahead-max 4";
+    let check = "check 2pc --instance small --participants 1";
     let text = models(&check.split(' ').collect::<Vec<_>>()).stdout;
     let text = String::from_utf8(text).unwrap();
-    assert!(text.contains("the link is full"), "{text}");
     let (_, link) = text.split_once("http://127.0.0.1:3000/?").unwrap();
     let (query, run) = link.lines().next().unwrap().split_once("#/steps/").unwrap();
-    assert_eq!(query, "model=raft&instance=endless-elections&--ahead-max=4");
+    assert_eq!(
+        query,
+        "model=two-phase-commit&instance=small&--participants=1"
+    );
     let run = Explorer::start("paxos").json(&format!("GET /api/run/{run}&{query}"));
     let last = run["states"].as_array().unwrap().last().unwrap();
     assert!(last["claims"].to_string().contains("violated"), "{last}");

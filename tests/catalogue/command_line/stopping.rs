@@ -1,7 +1,6 @@
 //! Tests for searches that end early because of Ctrl-C or an operating system limit.
 #![cfg(unix)]
 
-use std::path::Path;
 use std::process::Command;
 
 use quorate_test_support::{Running, Text, command_of};
@@ -19,7 +18,7 @@ fn interrupted(arguments: &[&str]) -> (Option<i32>, String) {
 
 #[test]
 fn ctrl_c_stops_a_search_which_still_reports() {
-    let check = "check 2pc --participants 8 --crashes 3 --liveness --format json";
+    let check = "check 3pc --participants 8 --crashes 3 --liveness --format json";
     let (status, text) = interrupted(&check.split(' ').collect::<Vec<_>>());
     assert_eq!(status, Some(3));
     let report: serde_json::Value = serde_json::from_str(text.lines().next().unwrap()).unwrap();
@@ -28,12 +27,9 @@ fn ctrl_c_stops_a_search_which_still_reports() {
 }
 
 #[test]
-fn ctrl_c_skips_the_remaining_instances_and_mutants_and_writes_no_website() {
-    let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("interrupted-report");
-    let path = directory.to_str().unwrap();
+fn ctrl_c_skips_the_remaining_instances_and_mutants() {
     for (arguments, noun) in [
         (&[][..], "instances"),
-        (&["report", path], "instances"),
         (&["mutants", "--format", "json"], "mutants"),
     ] {
         let (status, text) = interrupted(arguments);
@@ -45,7 +41,6 @@ fn ctrl_c_skips_the_remaining_instances_and_mutants_and_writes_no_website() {
         );
         assert!(status == Some(3) && text.lines().count() < 20, "{text}");
     }
-    assert!(!directory.join("index.html").exists());
 }
 
 #[test]
@@ -58,7 +53,7 @@ fn the_time_limit_stops_a_search_of_stateright() {
 #[cfg(target_os = "linux")]
 #[test]
 fn a_search_under_a_limit_on_address_space_stops_and_names_the_limit() {
-    let script = r#"ulimit -v 100000 && exec "$0" --threads 4 check 2pc --participants 8"#;
+    let script = r#"ulimit -v 100000 && exec "$0" --threads 4 check 2pc --participants 12"#;
     let mut shell = Command::new("sh");
     shell.args(["-c", script, PROGRAM]);
     let output = shell.output().unwrap();

@@ -1,7 +1,5 @@
 //! Three-phase commit, the replicated objects, the sketches and the ledger as Stateright actor models.
 
-use std::path::Path;
-
 use itertools::Itertools;
 use quorate_checker::cli::output::evidence;
 use quorate_checker::entry::parsed_flags;
@@ -74,23 +72,4 @@ fn causal_memory_diverges_although_every_update_arrives() {
     let convergent = properties.find(|it| it.name == "convergent").unwrap();
     let told = evidence(convergent).join(" ").split_whitespace().join(" ");
     told.assert_contains("have applied concurrent ones in different orders");
-}
-
-#[test]
-fn these_models_do_not_use_the_system_framework() {
-    let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("../src");
-    let models = "guide ledger refinement registers replication roster sketches three_phase_commit";
-    let mut pending: Vec<_> = models.split(' ').map(|it| sources.join(it)).collect();
-    let mut users = Vec::new();
-    while let Some(path) = pending.pop() {
-        if path.is_dir() {
-            pending.extend(path.read_dir().unwrap().map(|it| it.unwrap().path()));
-        } else if std::fs::read_to_string(&path)
-            .unwrap()
-            .contains("quorate_system")
-        {
-            users.push(path);
-        }
-    }
-    assert!(users.is_empty(), "{users:?}");
 }

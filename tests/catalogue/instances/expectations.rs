@@ -3,17 +3,18 @@
 use quorate::consistency::Consistency;
 use quorate::three_phase_commit::ThreePhaseCommit;
 use quorate::two_phase_commit::TwoPhaseCommit;
+use quorate_models::atomic_commit;
+use quorate_models::main_protocols::paxos_cost;
 use quorate_models::replication::atlas::ROWS;
 use quorate_models::replication::entry::{ModelParameters, Replication};
 use quorate_models::replication::promise::Promise;
 use quorate_models::replication::protocols::{
     OperationBased, PrimaryBackup, QuorumRegisters, StateBased, TConnected,
 };
-use quorate_models::{atomic_commit, paxos};
 
-#[path = "../../../tests/commands/bench/delays.rs"]
+#[path = "../../commands/bench/delays.rs"]
 mod delays;
-#[path = "../../../tests/cluster/promises.rs"]
+#[path = "../../cluster/promises.rs"]
 mod promises;
 
 /// The message delays that the models count, adjusted to the view of a client.
@@ -34,7 +35,7 @@ fn delays_of_models() -> [(&'static str, &'static str, usize); 8] {
         (
             "paxos",
             "write",
-            paxos::cost::costs("paxos", 3)[0].cost.delays,
+            paxos_cost::costs("paxos", 3)[0].cost.delays,
         ),
         ("paxos", "read", 0),
         ("two-phase-commit", "transfer", transfer(two[0].cost.delays)),

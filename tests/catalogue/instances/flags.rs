@@ -1,10 +1,10 @@
 //! Parameters of all models: each is a flag, which changes nothing else.
 
 use clap::{ArgMatches, Args, Command};
+use quorate_checker::entry::{Subject, no_flags};
 use quorate_checker::instances::{Instance, json, with_flags};
-use quorate_models::{
-    ledger, paxos, raft, registers, sketches, three_phase_commit, two_phase_commit,
-};
+use quorate_models::catalogue::MODELS;
+use quorate_models::{ledger, registers, sketches, three_phase_commit};
 use serde::Serialize;
 
 fn parsed<P: Args>(flags: &[&str]) -> ArgMatches {
@@ -51,10 +51,7 @@ where
 
 #[test]
 fn a_flag_changes_its_own_parameter_and_no_other() {
-    assert_that_flags_change_nothing_else(two_phase_commit::parameters::INSTANCES.all());
     assert_that_flags_change_nothing_else(three_phase_commit::parameters::INSTANCES.all());
-    assert_that_flags_change_nothing_else(paxos::parameters::INSTANCES.all());
-    assert_that_flags_change_nothing_else(raft::parameters::INSTANCES.all());
     assert_that_flags_change_nothing_else(registers::parameters::INSTANCES.all());
     assert_that_flags_change_nothing_else(ledger::parameters::INSTANCES.all());
     assert_that_flags_change_nothing_else(sketches::instances::instances());
@@ -62,16 +59,16 @@ fn a_flag_changes_its_own_parameter_and_no_other() {
 
 #[test]
 fn the_parameters_of_every_instance_make_sense() {
-    for instance in raft::parameters::INSTANCES.all() {
-        assert_eq!(instance.parameters.validate(), Ok(()), "{}", instance.name);
-    }
-    for instance in paxos::parameters::INSTANCES.all() {
-        assert_eq!(instance.parameters.validate(), Ok(()), "{}", instance.name);
-    }
-    for instance in two_phase_commit::parameters::INSTANCES.all() {
-        assert_eq!(instance.parameters.validate(), Ok(()), "{}", instance.name);
-    }
-    for instance in three_phase_commit::parameters::INSTANCES.all() {
-        assert_eq!(instance.parameters.validate(), Ok(()), "{}", instance.name);
+    for model in MODELS {
+        for listed in model.instances() {
+            let opened = model.open(Subject::Instance(listed.instance), &no_flags(*model));
+            assert_eq!(
+                opened.err().map(|it| it.0),
+                None,
+                "{} {}",
+                listed.model,
+                listed.instance
+            );
+        }
     }
 }

@@ -1,20 +1,24 @@
 //! An exhaustive check of safety and liveness, and a mutant, for each main protocol.
 
 use quorate_checker::Settings;
+use quorate_checker::entry::parsed_flags;
 use quorate_checker::report::Outcome;
 use quorate_models::catalogue;
-use quorate_models::two_phase_commit::liveness::IN_DOUBT_DECIDES;
 
-use crate::check;
-
-fn assert_holds(model: &str, instance: &str, states: usize, property: &str) {
-    let report = check(model, instance);
+fn assert_holds(model: &str, flags: &str, states: usize, properties: [&str; 2]) {
+    let model = catalogue::model(model).unwrap();
+    let flags = parsed_flags(model, flags).unwrap();
+    let report = model
+        .check("default", &flags, &Settings::default())
+        .unwrap();
     assert!(report.exhausted);
     assert_eq!(report.states.unique, states);
     assert_eq!(report.outcome(), Outcome::AsExpected, "{report:#?}");
-    let verdict = report.properties.iter().find(|it| it.name == property);
-    let verdict = verdict.expect(property);
-    assert_eq!((verdict.holds, verdict.vacuous), (Some(true), false));
+    for property in properties {
+        let verdict = report.properties.iter().find(|it| it.name == property);
+        let verdict = verdict.expect(property);
+        assert_eq!((verdict.holds, verdict.vacuous), (Some(true), false));
+    }
 }
 
 fn assert_violates(model: &str, mutant: &str, property: &str) {
@@ -25,41 +29,55 @@ fn assert_violates(model: &str, mutant: &str, property: &str) {
     assert!(report.counterexample.is_some());
 }
 
-const AGREEMENT: &str = "agreement (AC1)";
+const SETTLES: &str = "all running servers commit one leader's log";
 
 #[test]
 fn two_phase_commit_is_safe_and_live_and_its_mutant_is_found() {
-    assert_holds("2pc", "default", 13_096, AGREEMENT);
-    assert_holds("2pc", "stabilising", 143_470, IN_DOUBT_DECIDES);
-    assert_violates("2pc", "in-doubt-commits", "validity (AC3)");
+    assert_holds(
+        "2pc",
+        "--participants 2",
+        301,
+        ["agreement", "nobody stays in doubt"],
+    );
+    assert_violates("2pc", "majority-commits", "validity");
 }
 
 #[test]
 fn three_phase_commit_is_safe_and_live_and_its_mutant_is_found() {
-    assert_holds("3pc", "default", 1_517, AGREEMENT);
-    assert_holds(
-        "3pc",
-        "default",
-        1_517,
+    let (safety, liveness) = (
+        "agreement (AC1)",
         "whoever does not fail decides: non-blocking",
     );
-    assert_violates("3pc", "commits-without-acknowledgements", AGREEMENT);
+    assert_holds("3pc", "", 1_517, [safety, liveness]);
+    assert_violates("3pc", "commits-without-acknowledgements", safety);
 }
 
 #[test]
 fn paxos_is_safe_and_live_and_its_mutant_is_found() {
-    let safety = "one value is chosen (P2)";
-    let liveness = "once campaigns come one at a time, whoever is up and asks learns";
-    assert_holds("paxos", "two", 75_021, safety);
-    assert_holds("paxos", "back-off-asynchronous", 21_298, liveness);
-    assert_violates("paxos", "accepts-anything", safety);
+    let liveness = "a proposed value leads to a decision";
+    assert_holds("paxos", "--acceptors 2", 1_536, ["agreement", liveness]);
+    assert_violates("paxos", "keeps-own-value", "agreement");
 }
 
 #[test]
 fn raft_is_safe_and_live_and_its_mutant_is_found() {
-    let safety = "Election Safety: at most one server leads a term";
-    let liveness = "once campaigns come one at a time, a leader is elected";
-    assert_holds("raft", "election", 15_790, safety);
-    assert_holds("raft", "elected", 42_360, liveness);
-    assert_violates("raft", "ignores-voted-for", safety);
+    assert_holds(
+        "raft",
+        "--terms 1 --commands 0",
+        2_409,
+        ["Election Safety", SETTLES],
+    );
+    assert_violates("raft", "votes-twice", "Election Safety");
+}
+
+#[test]
+fn multi_paxos_is_safe_and_live_and_its_mutant_is_found() {
+    let safety = "one value in each slot";
+    assert_holds(
+        "multi-paxos",
+        "--ballots 1 --commands 1",
+        228,
+        [safety, SETTLES],
+    );
+    assert_violates("multi-paxos", "skips-phase-1", safety);
 }

@@ -1,14 +1,21 @@
 //! The default runs detect the bugs of the museum, and its page shows today's results.
 
 use quorate_actors::selection::{Method, Row};
+use quorate_checker::Settings;
 use quorate_checker::cli::{AddedCommand, Format};
 use quorate_checker::report::Outcome;
 use quorate_models::catalogue;
-use quorate_models::museum::{EXHIBITS, Exhibit, MuseumCommand, check_planted};
+use quorate_models::museum::{EXHIBITS, Exhibit, MuseumCommand};
+
+/// The flags that detect the exhibit's bug, if its model is one of `cargo actors`.
+fn size_of(exhibit: &Exhibit) -> Option<&'static str> {
+    let mut sizes = exhibit.main_model()?.mutant_sizes().into_iter();
+    sizes.find_map(|(mutant, size)| (mutant == exhibit.mutant).then_some(size))
+}
 
 /// The search of the default run that has the exhibit's size.
 fn row_of(exhibit: &Exhibit) -> Option<Row> {
-    let size = exhibit.size()?;
+    let size = size_of(exhibit)?;
     Row::default_run().into_iter().find(|row| {
         matches!(row.method, Method::Search | Method::SafetySearch)
             && (row.model, row.flags) == (exhibit.model, size)
@@ -29,7 +36,7 @@ fn is_checked_by_default(exhibit: &Exhibit) -> bool {
 #[test]
 fn the_size_of_each_exhibit_is_a_row_of_the_default_run() {
     let missed = EXHIBITS.iter().filter(|it| !is_checked_by_default(it));
-    let missed = Vec::from_iter(missed.map(|it| (it.model, it.mutant, it.size())));
+    let missed = Vec::from_iter(missed.map(|it| (it.model, it.mutant, size_of(it))));
     assert!(missed.is_empty(), "{missed:?}");
 }
 
@@ -45,7 +52,17 @@ fn the_row_of_each_exhibit_detects_its_bug() {
         let flags = format!("{} --mutant={}", row.flags, exhibit.mutant);
         let is_early = row.command().contains("--early-safety");
         let planted = row.sized_model().at(&flags).with_early_safety(is_early);
-        let report = check_planted(&planted).unwrap();
+        let mutant = planted.mutant().unwrap().unwrap();
+        let settings = Settings {
+            properties: Some(&[mutant.breaks]),
+            fails_fast: true,
+            ..Settings::default()
+        };
+        let report = planted
+            .check()
+            .unwrap()
+            .check_instance(Default::default(), &settings);
+        let report = report.into_mutant(&mutant);
         let claims = planted.check().unwrap().exhibit(None).claims();
         let kind = claims
             .iter()
@@ -70,7 +87,7 @@ fn the_page_is_what_the_command_writes() {
     assert_eq!(outcome.unwrap(), Outcome::AsExpected);
     assert_eq!(
         std::fs::read_to_string(file.path()).unwrap(),
-        include_str!("../../../docs/catalogue/museum.md"),
-        "`cargo catalogue museum --markdown docs/catalogue/museum.md` writes it"
+        include_str!("../../../docs/evidence/museum.md"),
+        "`cargo catalogue museum --markdown docs/evidence/museum.md` writes it"
     );
 }

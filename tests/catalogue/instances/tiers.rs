@@ -3,14 +3,16 @@
 use quorate_models::catalogue::MODELS;
 
 const PARTS: &str = include_str!("../../../.ci/parts");
+const RUN: &str = include_str!("../../../.ci/run");
+const TESTED_TOURS: &str = include_str!("../models/tours.rs");
 const TESTED_SKETCHES: &str = include_str!("../models/sketches.rs");
 const TESTED_WALKS: &str = include_str!("../models/refinement.rs");
 const CONTRIBUTING: &str = include_str!("../../../CONTRIBUTING.md");
 
 #[test]
 fn exactly_the_instances_outside_all_tiers_are_listed_as_not_run_regularly() {
-    assert!(PARTS.contains("\n    tools/checks\n"));
-    assert!(PARTS.contains("\n    optimised catalogue --deep "));
+    assert!(RUN.contains(" tools/checks\n"));
+    assert!(PARTS.contains("\n    optimised catalogue --deep\n"));
     let mut outside = Vec::new();
     for model in MODELS {
         let mutants = model.mutants();
@@ -18,7 +20,12 @@ fn exactly_the_instances_outside_all_tiers_are_listed_as_not_run_regularly() {
             let name = listed.instance;
 
             let is_tested = model.name() == "sketches" && TESTED_SKETCHES.contains(name)
-                || name == "refinement-walks" && TESTED_WALKS.contains(name);
+                || name == "refinement-walks" && TESTED_WALKS.contains(name)
+                || TESTED_TOURS.contains(&format!("(\"{}\", \"{name}\")", model.name()));
+            // `cargo actors` checks this size, with atomic disks if lost writes take too long.
+            if name == "default" && mutants.iter().all(|it| it.instance == "actors") {
+                continue;
+            }
             // tests/catalogue/models/mutants.rs checks the instance of each mutant without the mutant.
             if !listed.is_deep && !is_tested && mutants.iter().all(|it| it.instance != name) {
                 outside.push(format!("{} --instance {name}", model.name()));

@@ -1,6 +1,7 @@
 //! Every property has a title.
 
 use itertools::Itertools;
+use quorate_actors::selection::Model;
 use quorate_checker::entry::{Subject, no_flags};
 use quorate_models::catalogue::MODELS;
 
@@ -8,20 +9,26 @@ use quorate_models::catalogue::MODELS;
 fn every_property_of_every_instance_and_mutant_has_a_title_of_its_own() {
     for model in MODELS {
         let (presentation, flags) = (model.presentation(), no_flags(*model));
-        let mut names = model.mutants().iter().map(|m| m.breaks).collect_vec();
-        // The names of the fixed instances' properties are written for people.
-        let fixed = model.fixed_instances();
-        for listed in model
-            .instances()
+        let mut names = Vec::new();
+        let mut instances = model.instances();
+        // The properties of `cargo actors` have names that are written for people, and no titles.
+        if Model::all()
             .iter()
-            .filter(|it| fixed.iter().all(|own| own.listed.instance != it.instance))
+            .any(|it| it.names().report == model.name())
         {
+            instances.retain(|it| it.parameters["refinement"] == true);
+        } else {
+            names.extend(model.mutants().iter().map(|it| it.breaks));
+        }
+        for listed in instances {
             let opened = model.open(Subject::Instance(listed.instance), &flags);
             names.extend(opened.unwrap().exhibit.claims().iter().map(|it| it.name));
         }
-        // So are those of the assertions, which belong to the actor models.
-        let all = quorate_actors::selection::Model::all();
-        let assertions = all.iter().flat_map(|it| it.assertions()).collect_vec();
+        // So have the assertions, which belong to the actor models.
+        let assertions = Model::all()
+            .iter()
+            .flat_map(Model::assertions)
+            .collect_vec();
         names.retain(|name| !assertions.contains(name));
         let names = names.into_iter().unique().collect_vec();
         for name in &names {

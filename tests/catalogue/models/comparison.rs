@@ -6,7 +6,7 @@ use quorate_checker::Settings;
 use quorate_models::atomic_commit::comparison::{Compared, Comparison, compared};
 use quorate_models::atomic_commit::cost::{self, PARTICIPANTS};
 use quorate_models::cost::{Cost, CostReport};
-use quorate_models::paxos;
+use quorate_models::main_protocols::paxos_cost;
 
 /// The rows of the table that has only this protocol.
 fn rows(compared: Compared) -> Vec<String> {
@@ -107,7 +107,7 @@ fn three_phase_commit_takes_a_round_more_and_a_forced_write_more_than_two_phase_
 #[test]
 fn a_decree_takes_four_message_delays_and_two_where_the_leader_holds_its_promises() {
     for acceptors in [1, 3, 5] {
-        let [in_two_phases, holding_promises] = costs(paxos::cost::costs("paxos", acceptors));
+        let [in_two_phases, holding_promises] = costs(paxos_cost::costs("paxos", acceptors));
         let n = usize::from(acceptors);
         let majority = n / 2 + 1;
         let decisions = 1 + (n - majority);
@@ -137,7 +137,7 @@ fn a_decree_takes_four_message_delays_and_two_where_the_leader_holds_its_promise
 /// `benches/protocol` compares its own counts with the same rows.
 #[test]
 fn the_model_and_the_benchmark_count_a_decree_alike() {
-    let counted: [Cost; 2] = costs(paxos::cost::costs("paxos", paxos::cost::ACCEPTORS));
+    let counted: [Cost; 2] = costs(paxos_cost::costs("paxos", paxos_cost::ACCEPTORS));
     for (
         name,
         Cost {

@@ -7,28 +7,17 @@ use quorate_checker::Settings;
 use quorate_models::catalogue::MODELS;
 
 use crate::named;
-use crate::setters::MutantSummarySetters;
 
 /// For each model, a mutant for each of its lines, in their order.
 const MUTANTS: &[(&str, &str)] = &[
-    (
-        "two-phase-commit",
-        "any-yes-commits in-doubt-commits yes-after-abort no-inquiry",
-    ),
-    (
-        "paxos",
-        "one-is-a-quorum proposes-empty-value never-resends",
-    ),
-    (
-        "raft",
-        "ignores-voted-for commits-alone half-is-a-quorum heartbeat-without-commit",
-    ),
-    ("multi-paxos", "skips-phase-1 needs-prepare"),
+    ("two-phase-commit", ""),
+    ("paxos", ""),
+    ("raft", ""),
+    ("multi-paxos", ""),
     (
         "three-phase-commit",
         "commits-over-uncertain never-suspects",
     ),
-    ("membership", "skips-joint"),
     ("roster", "admits-any-disk"),
     ("registers", "chosen-forgotten"),
     ("primary-backup", "repeated-write-applied"),
@@ -56,9 +45,8 @@ fn a_mutant_violates_each_property_of_the_summary_in_the_instance_whose_bounds_i
             let instance = instance.expect("each line names its instance");
             let mut instances = entry.instances().into_iter();
             assert!(instances.any(|it| it.instance == instance && it.by_default));
-            let moved = named::mutant(*entry, name)
-                .with_instance(instance)
-                .with_breaks(breaks);
+            let mut moved = named::mutant(*entry, name);
+            (moved.instance, moved.breaks) = (instance, breaks);
             let report = entry.check_mutant_in(&moved, "", &Settings::default());
             if report.unwrap().counterexample.is_none() {
                 survivors.push((name, instance, breaks));

@@ -3,13 +3,16 @@
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::Configuration;
 use quorate_actors::selection::Model;
+use quorate_checker::entry::{Subject, parsed_flags};
 use quorate_checker::report::{Outcome, PropertyReport, Report};
 use quorate_checker::{Search, Settings, Walks};
 use quorate_models::catalogue::model;
-use quorate_models::refinement::{Control, REFINES, controls};
+use quorate_models::refinement_controls::{Control, controls};
 use quorate_test_support::Text;
 
 use crate::named;
+
+const REFINES: &str = "refinement";
 
 /// The invariants of the actor models that `quorate-proofs` proves.
 const PROVED: &[&str] = &[
@@ -74,7 +77,7 @@ fn every_mutant_that_violates_a_proved_property_is_a_negative_control() {
             }
         }
     }
-    assert_eq!(missing, [], "add them to `controls.txt`");
+    assert_eq!(missing, [], "add them to `refinement_controls.txt`");
 }
 
 #[test]
@@ -128,27 +131,32 @@ fn long_random_walks_refine_the_abstract_protocols_and_reach_every_witness() {
 
 #[test]
 fn the_flag_checks_the_actor_model_at_the_size_of_the_instance() {
-    let flags = "--refinement --terms 2";
-    let report = named::check("raft", "election-two", flags, &Settings::default()).unwrap();
+    let flags = "--refinement --servers 2 --commands 0";
+    let report = named::check("raft", "default", flags, &Settings::default()).unwrap();
     assert_eq!(verdict(&report, REFINES).holds, Some(true));
     let bounds = (model("raft").unwrap().presentation().bounds)(&report.parameters);
     bounds.assert_starts_with("2 servers, 2 terms, 0 commands, crashes lose unsynced writes");
 }
 
 #[test]
-fn the_flag_is_refused_where_the_actor_model_lacks_a_feature_or_a_size() {
+fn the_flag_is_refused_with_a_feature_that_the_abstract_protocol_lacks() {
     for (name, flags, reason) in [
-        ("raft", "--proposals 1", "no --proposals"),
-        ("paxos", "--acceptors 12", "--acceptors"),
         (
             "raft",
-            "--terms 0 --ahead-max 1 --commands 0 --replicates false --network fifo --link-max 1",
-            "--terms",
+            "--scenario membership",
+            "--scenario does not go with --refinement",
         ),
-        ("ledger", "--timers accurate", "--timers asynchronous"),
+        (
+            "raft",
+            "--any-terms --entries 2",
+            "--any-terms does not go with --refinement",
+        ),
+        ("raft", "--rounds", "--rounds does not go with --refinement"),
+        ("ledger", "true --timers accurate", "--timers asynchronous"),
     ] {
         let entry = model(name).expect("a model");
-        let refused = entry.model_with(&format!("--refinement {flags}")).err();
+        let parsed = parsed_flags(entry, &format!("--refinement {flags}")).unwrap();
+        let refused = entry.open(Subject::Instance("default"), &parsed).err();
         refused.expect(flags).0.assert_contains(reason);
     }
 }

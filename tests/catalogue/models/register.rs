@@ -1,9 +1,45 @@
 //! What is linearizable of a register, and what is not.
 
-use quorate_models::register::{History, Operation, Register};
+use quorate::consistency::{self, Budget, Call, Consistency, Session, satisfies};
+
+// The library builds no unit tests, so this suite compiles the module.
+#[path = "../../../models/catalogue/src/register.rs"]
+mod source;
+
+use source::{Operation, Register, Value};
+
+/// The operations on a register whose initial value is 0.
+struct History {
+    register: Register,
+    operations: consistency::History<Operation, Value>,
+}
+
+impl History {
+    fn invoke(&mut self, client: Session, operation: Operation) {
+        self.operations.invoke(client, 0, operation).unwrap();
+    }
+
+    fn answer(&mut self, client: Session, value: Value) {
+        self.operations.respond(client, value).unwrap();
+    }
+
+    fn is_linearizable(&self) -> bool {
+        let calls: &[Call<Register>] = self.operations.operations();
+        let holds = satisfies(
+            Consistency::Linearizable,
+            &self.register,
+            calls,
+            Budget::new(1000),
+        );
+        holds.unwrap().unwrap()
+    }
+}
 
 fn history(once: bool) -> History {
-    History::new(Register { holds: 0, once })
+    History {
+        register: Register { holds: 0, once },
+        operations: consistency::History::new(),
+    }
 }
 
 #[test]
@@ -51,27 +87,13 @@ fn who_writes_a_register_that_is_written_once_is_told_what_it_holds() {
     assert!(!history.is_linearizable());
 }
 
-#[test]
-fn what_is_told_again_is_no_second_answer() {
-    let mut history = history(false);
-    history.invoke(0, Operation::Write(1));
-    history.answer(0, 1);
-    let once = history.clone();
-    history.answer(0, 1);
-    assert_eq!(history, once);
-}
-
+/// `tests/actors/scenarios.rs` shows the same for the logs.
 #[test]
 fn a_counterexample_of_linearizability_ends_with_the_history_and_its_stale_read() {
-    for model in ["raft", "multi-paxos", "membership", "paxos", "registers"] {
-        let entry = quorate_models::catalogue::model(model).unwrap();
-        let mutants = entry.mutants().into_iter();
-        let reports = (mutants.filter(|it| it.breaks.contains("linearizable")))
-            .map(|it| entry.check_mutant(it.mutant, &Default::default()).unwrap());
-        let mut ends = reports.map(|it| it.reason.join(" "));
-        assert!(
-            ends.any(|it| it.contains("'s read returns") && it.contains("(a stale read)")),
-            "{model}"
-        );
-    }
+    let entry = quorate_models::catalogue::model("registers").unwrap();
+    let mutants = entry.mutants().into_iter();
+    let reports = (mutants.filter(|it| it.breaks.contains("linearizable")))
+        .map(|it| entry.check_mutant(it.mutant, &Default::default()).unwrap());
+    let mut ends = reports.map(|it| it.reason.join(" "));
+    assert!(ends.any(|it| it.ends_with("reads x = 0, after client 0 writes x = 1 and gets 1")));
 }

@@ -4,8 +4,7 @@ use quorate::paxos;
 use quorate::protocol::{Effect, EffectList, Input, ProcessId, Protocol};
 use quorate::registers::{Message, Register, Registers, Role};
 use quorate::replication::{Operation, Output, Request, Response};
-use quorate_models::register::Value;
-use quorate_models::replication::Key;
+use quorate_models::replication::{Key, Value};
 
 const KEY: Key = 'x';
 

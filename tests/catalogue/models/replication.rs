@@ -94,18 +94,12 @@ fn nobody_is_linearizable_and_available_while_the_network_is_cut() {
             assert!(attack.given_up.is_some(), "{name}: {attack:?}");
         }
     }
-    let page = concat!(
-        env!("CARGO_MANIFEST_DIR"),
-        "/../docs/catalogue/consistency.md"
-    );
+    let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/comparing/cap.md");
     let page = std::fs::read_to_string(page).expect("the page");
     let rows = cap(&objects).rows.into_iter();
     let rows = rows.map(|row| format!("| {} |", row.iter().join(" | ")));
     for text in rows.chain([format!("any of {} mutants", mutants.len())]) {
-        assert!(
-            page.contains(&text),
-            "docs/catalogue/consistency.md lacks: {text}"
-        );
+        assert!(page.contains(&text), "docs/comparing/cap.md lacks: {text}");
     }
 }
 

@@ -7,15 +7,13 @@ use quorate_checker::report::Outcome;
 use quorate_models::atomic_commit::{AGREEMENT as AC1, ALL_COMMIT, STABILITY};
 use quorate_models::catalogue;
 use quorate_models::catalogue::{MODELS, model};
-use quorate_models::paxos::bounded_liveness::ALL_LEARN;
-use quorate_models::paxos::properties as paxos;
-use quorate_models::raft::properties as raft;
+use quorate_models::sketches::names::paxos::{self, ALL_LEARN};
+use quorate_models::sketches::names::raft;
+use quorate_models::sketches::names::two_phase_commit::{
+    COMMITTED_NEVER_PREPARED, IN_DOUBT_DECIDES, NO_ABORT_WITHOUT_CAUSE,
+};
 use quorate_models::sketches::raft::CAN_ELECT;
 use quorate_models::sketches::two_phase_commit::CAN_STILL_COMMIT;
-use quorate_models::two_phase_commit::liveness::IN_DOUBT_DECIDES;
-use quorate_models::two_phase_commit::properties::{
-    COMMITTED_NEVER_PREPARED, NO_ABORT_WITHOUT_CAUSE,
-};
 
 use crate::named;
 
@@ -174,7 +172,7 @@ fn each_sketch_violates_what_its_protocol_does_not_in_so_many_steps() {
     assert_eq!(told.collect::<BTreeSet<_>>(), instances);
 }
 
-const PAGE: &str = include_str!("../../../docs/catalogue/sketches.md");
+const PAGE: &str = include_str!("../../../docs/checking/sketches.md");
 const GUIDE: &str = concat!(
     include_str!("../../../docs/guide/consistency.md"),
     include_str!("../../../docs/guide/two-phase-commit.md"),

@@ -1,13 +1,16 @@
 //! Guided tours, and the texts of the Explorer's page.
 
 use itertools::Itertools;
+use quorate_checker::Settings;
 use quorate_checker::entry::{Subject, no_flags};
 use quorate_checker::explorer::{Exhibit, RunNumbers, ShownRun};
+use quorate_checker::report::Outcome;
 use quorate_checker::shown::{Colours, Panel};
 use quorate_models::catalogue::MODELS;
 
-use crate::combinations::is_generated;
 use serde_json::Value;
+
+use crate::named;
 
 #[test]
 fn each_tour_walks_through_runs_that_the_models_have() {
@@ -29,6 +32,19 @@ fn each_tour_walks_through_runs_that_the_models_have() {
         }
     }
     assert_eq!(tours, 5);
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn the_instances_that_exist_only_for_tours_have_the_expected_verdicts() {
+    for (model, instance) in [
+        ("two-phase-commit", "small"),
+        ("raft", "figure-8"),
+        ("raft", "three-to-one"),
+    ] {
+        let report = named::check(model, instance, "", &Settings::default()).unwrap();
+        assert_eq!(report.outcome(), Outcome::AsExpected, "{report:#?}");
+    }
 }
 
 /// A run that takes the first action, then the second, and so on: of each kind a few.
@@ -62,11 +78,7 @@ fn texts(value: &Value) -> Vec<&str> {
 #[test]
 fn no_text_of_the_page_is_in_rusts_syntax() {
     for &entry in MODELS {
-        for listed in entry
-            .instances()
-            .into_iter()
-            .filter(|it| !is_generated(it.instance))
-        {
+        for listed in entry.instances() {
             let subject = Subject::Instance(listed.instance);
             let opened = entry
                 .open(subject, &no_flags(entry))

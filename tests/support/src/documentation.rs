@@ -19,7 +19,7 @@ pub fn pages() -> Vec<(PathBuf, Vec<Example>)> {
     let root = ancestors.find(|path| path.join("docs").is_dir()).unwrap();
     let entries = |directory: PathBuf| directory.read_dir().unwrap().map(|it| it.unwrap().path());
     let groups = entries(root.join("docs")).filter(|path| path.is_dir());
-    let directories = ["", "catalogue", "docs", "models", "specs"].map(|name| root.join(name));
+    let directories = ["", "docs", "models", "specs"].map(|name| root.join(name));
     let files = directories.into_iter().chain(groups).flat_map(entries);
     let pages = files.filter(|path| path.extension().is_some_and(|it| it == "md"));
     pages.map(|page| (page.clone(), examples(&page))).collect()

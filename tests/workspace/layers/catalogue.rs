@@ -1,4 +1,5 @@
-//! Nothing outside `catalogue/` depends on it, and plain Cargo commands leave it out.
+//! No other package depends on the catalogue, so `cargo actors` and plain Cargo commands compile
+//! none of it.
 
 use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
@@ -7,6 +8,18 @@ use serde_json::{Value, json};
 
 use super::sources;
 use crate::metadata::{default_packages, list, packages, root, text};
+
+/// The directories of the catalogue's packages.
+const PACKAGES: [&str; 5] = [
+    "models/catalogue",
+    "models/histories",
+    "specs/proofs",
+    "tests/catalogue",
+    "tests/explorer",
+];
+
+/// The tests and benchmarks of those packages that are in other directories.
+const TARGETS: [&str; 3] = ["benches/checking", "benches/histories.rs", "tests/specs"];
 
 fn is_in_catalogue(path: &Path) -> bool {
     let mut resolved = PathBuf::new();
@@ -17,7 +30,8 @@ fn is_in_catalogue(path: &Path) -> bool {
             resolved.push(component);
         }
     }
-    resolved.starts_with(root().join("catalogue"))
+    let mut own = PACKAGES.iter().chain(&TARGETS);
+    own.any(|it| resolved.starts_with(root().join(it)))
 }
 
 fn core_packages() -> Vec<Value> {
@@ -58,15 +72,15 @@ fn no_package_outside_the_catalogue_depends_on_it_even_for_tests_or_benchmarks()
 
 #[test]
 fn a_planted_dependency_and_a_planted_suite_are_reported() {
-    let system = root().join("catalogue/system");
-    let suite = root().join("node/../catalogue/tests/system/main.rs");
+    let histories = root().join("models/histories");
+    let suite = root().join("node/../tests/specs/main.rs");
     let package = json!({
-        "dependencies": [{"kind": "dev", "path": system}, {"path": root().join("node")}, {}],
+        "dependencies": [{"kind": "dev", "path": histories}, {"path": root().join("node")}, {}],
         "targets": [{"src_path": suite}, {"src_path": root().join("src/lib.rs")}],
     });
     assert_eq!(
         uses_of_the_catalogue(&package),
-        [system, suite].map(|it| it.display().to_string())
+        [histories, suite].map(|it| it.display().to_string())
     );
 }
 
@@ -77,16 +91,20 @@ fn no_source_file_outside_the_catalogue_includes_one_of_its_files() {
         "benches", "derive", "examples", "models", "node", "src", "tests",
     ] {
         for (file, source) in sources(&root().join(directory), &format!("{directory}/")) {
-            if includes_the_catalogue(&root().join(&file), &source) {
+            let path = root().join(&file);
+            if !is_in_catalogue(&path) && includes_the_catalogue(&path, &source) {
                 including.push(file);
             }
         }
     }
     assert_eq!(including, [""; 0]);
-    let planted = r#"#[path = "../../catalogue/src/register.rs"] mod register;"#;
+    let planted = format!(
+        "#[path = \"{}/models/catalogue/src/register.rs\"] mod register;",
+        "../.."
+    );
     assert!(includes_the_catalogue(
         &root().join("tests/nodes/main.rs"),
-        planted
+        &planted
     ));
 }
 
@@ -111,6 +129,24 @@ fn compiled_for<'a>(package: &'a Value, all: &'a [Value]) -> BTreeSet<&'a str> {
         }
     }
     compiled
+}
+
+#[test]
+fn cargo_actors_and_plain_cargo_test_compile_no_package_of_the_catalogue() {
+    let all = packages();
+    let mut catalogue = BTreeSet::new();
+    for package in &all {
+        if is_in_catalogue(text(&package["manifest_path"]).as_ref()) {
+            catalogue.insert(text(&package["name"]));
+        }
+    }
+    assert_eq!(catalogue.len(), PACKAGES.len());
+    let defaults = default_packages();
+    assert!(defaults.iter().any(|it| it["name"] == "quorate-actors"));
+    for package in &defaults {
+        let compiled = compiled_for(package, &all);
+        assert!(compiled.is_disjoint(&catalogue), "{compiled:?}");
+    }
 }
 
 #[test]
