@@ -139,13 +139,13 @@ async fn shows_figure_8(page: &Page) -> Result {
         (fragment, steps) = counterexample(page).await?;
         browser.texts("#explanation").await?[0].assert_contains_all(&[
             "The entry of term 1 at index 1 was committed in step 14",
-            "Server 2 now leads term 4",
+            "Server 3 now leads term 4",
         ]);
         browser.see("✗ violates “Leader Completeness”").await?;
         let last = json!([
             ["server 1", "leader", "3", "term 1: no-op", "term 3: no-op"],
-            ["server 2", "leader", "4", "term 2: no-op", "term 4: no-op"],
-            ["server 3", "follower", "4", "term 1: no-op", ""],
+            ["server 2", "follower", "4", "term 1: no-op", ""],
+            ["server 3", "leader", "4", "term 2: no-op", "term 4: no-op"],
         ]);
         assert_eq!(browser.value(VISIBLE_CELLS).await?, last);
         for step in (0..steps).rev() {
