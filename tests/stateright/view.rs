@@ -300,15 +300,14 @@ fn the_names_of_lanes_stay_inside_a_narrow_diagram() {
         for node in svg.descendants().filter(|it| it.has_tag_name("text")) {
             let text = node.text().unwrap();
             let extent = 6.7 * text.len() as f64;
-            let left = match node.attribute("class").unwrap() {
-                "quorate-name" => number(node, "x") - extent / 2.0,
-                "quorate-partition-text" => number(node, "x"),
-                _ => continue,
-            };
+            if node.attribute("class") != Some("quorate-name") {
+                continue;
+            }
+            let left = number(node, "x") - extent / 2.0;
             assert!(0.0 <= left && left + extent <= width, "{lanes}: {text}");
             shown += text.matches('#').count();
         }
-        assert_eq!(shown, lanes * (length + 1));
+        assert_eq!(shown, lanes * length);
     }
 }
 

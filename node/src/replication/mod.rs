@@ -5,7 +5,7 @@
 //!
 //! A [`Client`] always uses the same node. The consistency guarantees assume such a sticky client,
 //! because another node may not yet have the writes that the client has seen
-//! (`docs/catalogue/atlas.md`).
+//! (`docs/comparing/atlas.md`).
 
 mod client;
 mod objects;

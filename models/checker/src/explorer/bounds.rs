@@ -97,7 +97,7 @@ pub fn relaxations(entry: &dyn Entry, selection: &Selection) -> Vec<Relaxed> {
             exhibit: opened.exhibit,
         })
     };
-    // Raising one bound alone may fail, as in "--down-max 2 is more than --crashes 1". In that
+    // Raising one bound alone may fail, as in "--quorum 3 exceeds --servers 2". In that
     // case, retry and also raise every flag that the error names.
     let raised = numbers.iter().filter_map(|change| {
         let with_those_named = |why: String| {

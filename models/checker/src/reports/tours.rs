@@ -59,8 +59,9 @@ pub struct Stop {
 /// The coordinator has named a transaction.
 /// ```
 ///
-/// `mutant figure-8` in place of `instance` selects a mutant. `initial 3` starts from the initial
-/// state with index 3. `again after 3` says that the steps after the third repeat forever.
+/// `mutant figure-8` in place of `instance` selects a mutant, and `mutant figure-8 in small` also
+/// selects its instance. `initial 3` starts from the initial state with index 3. `again after 3`
+/// says that the steps after the third repeat forever.
 ///
 /// # Panics
 ///
@@ -78,8 +79,11 @@ pub fn read_tours(text: &'static str) -> Vec<Tour> {
             continue;
         }
         let runs = &mut tours.last_mut().expect("a tour begins with its name").runs;
-        let instance = line.strip_prefix("instance ");
-        let mutant = line.strip_prefix("mutant ");
+        let mut instance = line.strip_prefix("instance ");
+        let mut mutant = line.strip_prefix("mutant ");
+        if let Some((name, its_instance)) = mutant.and_then(|it| it.split_once(" in ")) {
+            (mutant, instance) = (Some(name), Some(its_instance));
+        }
         if instance.or(mutant).is_some() {
             runs.push(GuidedRun {
                 instance,
@@ -131,5 +135,12 @@ mod tests {
         let texts = [(0, "First, this.".to_owned()), (2, "Then that.".to_owned())];
         assert_eq!(first.texts, texts);
         assert_eq!(tour.runs[1].mutant, Some("wrong"));
+    }
+
+    #[test]
+    fn a_run_of_a_mutant_can_name_its_instance() {
+        let tours = read_tours("tour a-name: A title\nmutant wrong in small\nA text.\n");
+        let run = &tours[0].runs[0];
+        assert_eq!((run.mutant, run.instance), (Some("wrong"), Some("small")));
     }
 }

@@ -63,8 +63,8 @@ pub enum Condition<M: Model> {
     /// From every reachable state, some run reaches the goal (CTL: `AG EF P`). Fairness has no
     /// effect. A counterexample is a shortest run to a state from which no run reaches the goal.
     ///
-    /// This condition counts as liveness, because it needs the whole graph. The searches of a
-    /// `System` and of a partially synchronous model refuse it.
+    /// This condition counts as liveness, because it needs the whole graph. The search of a
+    /// partially synchronous model refuses it.
     StaysReachable(OnState<M>),
 }
 

@@ -51,9 +51,9 @@ function choices(isWanted, label = ({ words }) => words) {
 /** @param {InFlight} message */
 function whyUndeliverable(message) {
   const { next, panels, scene } = currentState();
+  if (panels[message.to].down) return "The receiver is down.";
   if (next.some((action) => action.is_bounded && isAbout(action, message))) return "Delivering it would exceed the size of the model.";
   if (next.some((action) => action.kind === "delivery" && isAbout(action, message))) return "Delivering it changes nothing.";
-  if (panels[message.to].down) return "The receiver is down.";
   if (hasLink(scene?.blocked ?? [], message.from, message.to)) return "A partition blocks the link.";
   return "An earlier message on this link comes first, or the receiver is waiting for its disk.";
 }
