@@ -17,16 +17,11 @@ use std::sync::Arc;
 
 use derive_where::derive_where;
 use quorate::protocol::{Effect, HoldBack, Input, ProcessId, Protocol};
+use quorate_checker::report::{ASSERTION_FAILS, ASSERTION_MESSAGE};
 use quorate_checker::{CheckableActor, ModelCheck};
 use stateright::actor::ActorModel;
 
 pub mod leaders;
-
-/// The reason that ends the run of a violated assertion.
-pub(crate) const REASON: &str = "The last step violates this assertion.";
-
-/// The words with which a run shows a node's report of a violation.
-pub(crate) const VIOLATION: &str = "a violation of";
 
 /// The adapter's own assertions, which it evaluates between steps. Without them, it panics instead,
 /// and the search must find the panic's run without its reductions.
@@ -200,7 +195,7 @@ impl<P: Protocol> Assertions<P> {
                         !observations(history).contains(&Observation::Violated(name))
                     })
                 })
-                .describe_violation(name, |_| vec![REASON.to_owned()]);
+                .describe_violation(name, |_| vec![ASSERTION_FAILS.to_owned()]);
         }
         if self.demanded.is_empty() {
             return check;
@@ -236,7 +231,7 @@ pub enum Observation {
 impl Debug for Observation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Violated(name) => write!(f, "{VIOLATION} “{name}”"),
+            Self::Violated(name) => write!(f, "{ASSERTION_MESSAGE} “{name}”"),
             Self::Occurred(name) => write!(f, "the event “{name}”"),
         }
     }

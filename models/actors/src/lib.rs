@@ -70,6 +70,7 @@ pub mod mutants;
 pub mod office;
 pub mod paxos;
 mod protocol_model;
+mod protocols;
 pub mod raft;
 pub mod renumber;
 mod sampling;

@@ -1,12 +1,12 @@
-//! Samples random runs of the models, with FIFO links and disk latency as in a deployment.
+//! Prepares the models for random runs, with FIFO links and disk latency as in a deployment.
 
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::time::Duration;
 
 use quorate::protocol::Protocol;
-use quorate_checker::entry::UsageError;
-use quorate_checker::{CheckableActor, Liveness, SampleReport, Sampling};
+use quorate_checker::check::AnyModel;
+use quorate_checker::{CheckableActor, Liveness};
 
 use crate::Check;
 use crate::adapter::Node;
@@ -25,12 +25,8 @@ pub fn has_leader<P: Protocol + Clone + 'static>(
     .tolerating((servers - 1) / 2, 0..servers)
 }
 
-/// Samples random runs. Links are FIFO, as in a deployment. `sync` is the latency of a disk sync.
-pub fn sample<P, H>(
-    mut check: Check<P, H>,
-    settings: &Sampling,
-    sync: Duration,
-) -> Result<SampleReport, UsageError>
+/// Prepares a model for sampling. Links are FIFO, as in a deployment. `sync` is the latency of a disk sync.
+pub fn with_delays<P, H>(mut check: Check<P, H>, sync: Duration) -> Box<dyn AnyModel>
 where
     P: Protocol + Clone + 'static,
     Node<P>: CheckableActor,
@@ -39,5 +35,5 @@ where
     if !sync.is_zero() {
         check = check.hosted(move |node| Box::new(SlowDisk::new(node, sync)));
     }
-    check.ordered_links().sample(settings)
+    Box::new(check.ordered_links())
 }

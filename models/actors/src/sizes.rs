@@ -4,8 +4,6 @@
 
 /// The default size takes much longer to show that the coordinator has lost its epoch.
 pub const TWO_PARTICIPANTS: &str = "--participants=2 --lost-writes=lazy";
-/// The models and sizes whose searches in the default run lose lazy writes without a flag for that.
-pub const WITH_LOST_WRITES: [(&str, &str); 2] = [("2pc", ""), ("paxos", "")];
 pub const THREE_TRANSACTIONS: &str = "--participants=1 --transactions=3 --restarts=0";
 pub const THREE_PROPOSERS: &str = "--proposers=3";
 /// Two quorums of phase 2 can be disjoint.

@@ -207,7 +207,6 @@ pub const EXHIBITS: &[Exhibit] = &{
 struct Row {
     #[serde(flatten)]
     report: MutantReport,
-    summary: &'static str,
     command: String,
     seen: Vec<String>,
     found_there: Found,
@@ -342,7 +341,6 @@ impl AddedCommand for MuseumCommand {
             match format {
                 Format::Table => print(&exhibit.line(&report)),
                 Format::Json => json(&Row {
-                    summary: report.summary,
                     command: exhibit.command(),
                     seen: exhibit
                         .seen

@@ -147,7 +147,7 @@ pub use search::{Engine, FingerprintBits, Search, Settings, Walks};
 #[doc(hidden)]
 pub use {
     quorate_engine::tell,
-    reports::{facts, sequence, svg},
+    reports::{sequence, svg},
     search::actors::{Disks, Host},
     search::memory_limit::MemoryLimit,
     search::panics,
@@ -159,9 +159,14 @@ pub use {
 /// Models as the command line sees them: named instances and mutants.
 pub mod entry {
     pub use crate::families::entry::{Entry, no_flags, parsed_flags};
-    #[doc(hidden)]
-    pub use crate::families::entry::{Subject, find};
     pub use crate::families::family::Family;
+    #[doc(hidden)]
+    pub use crate::families::{
+        built::{Built, Label, Purpose, Walking},
+        checks::{Checks, Claim, Frame, Line, Row, Section},
+        entry::{Example, SEARCH_HEADING, Sizes, find},
+        selection::{Flags, Selection},
+    };
     pub use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
 }
 

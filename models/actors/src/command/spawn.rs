@@ -5,19 +5,101 @@ use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4, UdpSocket};
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
-use clap::Args;
+use clap::{Arg, ArgMatches, Args, Command, FromArgMatches};
 use itertools::Itertools;
-use quorate_checker::cli::print;
+use quorate_checker::cli::{AddedCommand, Format, print};
+use quorate_checker::entry::{Entry, Flags, Purpose, UsageError};
+use quorate_checker::report::Outcome;
 use quorate_checker::tell;
 
-use crate::selection::Model;
+use crate::selection::{ActorEntry, Model, PARAMETERS};
 
 /// The client's pause before sending or resending. Raft usually elects a leader within this time.
 const PAUSE: Duration = Duration::from_secs(1);
 
+/// The flags that only shape a search, so that `spawn` ignores them.
+const IGNORED: [&str; 13] = [
+    "terms",
+    "ballots",
+    "restarts",
+    "early-timers",
+    "rounds",
+    "entries",
+    "slots",
+    "any-terms",
+    "any-ballots",
+    "lost-writes",
+    "deaf",
+    "broken-links",
+    "early-safety",
+];
+
+/// The command `spawn`.
+#[derive(Debug)]
+pub struct SpawnCommand {
+    pub(super) entries: &'static [ActorEntry],
+}
+
+/// Adds the flags of a model. The help lists only those that have an effect.
+fn with_model(command: Command, entry: &ActorEntry) -> Command {
+    let own = entry.flags(Purpose::Check, Command::new(""));
+    let flags = own.get_arguments().map(|flag| {
+        let is_ignored = flag.get_long().is_some_and(|it| IGNORED.contains(&it))
+            || flag.get_help_heading() != Some(PARAMETERS);
+        flag.clone().hide(is_ignored)
+    });
+    let mutant = Arg::new("mutant")
+        .long("mutant")
+        .value_name("NAME")
+        .hide(!entry.has_mutants())
+        .help("Plant this bug; `list MODEL` prints the names");
+    command.args(flags).arg(mutant)
+}
+
+impl AddedCommand for SpawnCommand {
+    fn command(&self) -> Command {
+        let command = Place::augment_args(Command::new("spawn"));
+        let command = command.about("Run a model's actors over UDP on loopback");
+        if let [only] = self.entries {
+            let names = [only.names().command, only.names().report];
+            let name = Arg::new("model").value_parser(names).hide(true);
+            return with_model(command, only).arg(name);
+        }
+        let model = |entry: &ActorEntry| {
+            let names = entry.names();
+            let alias = Some(names.report).filter(|it| *it != names.command);
+            let command = Command::new(names.command).aliases(alias);
+            with_model(command, entry).about(entry.summary())
+        };
+        command
+            .subcommands(self.entries.iter().map(model))
+            .subcommand_value_name("MODEL")
+            .subcommand_help_heading("Models")
+            .disable_help_subcommand(true)
+            .subcommand_required(true)
+            .arg_required_else_help(true)
+    }
+
+    fn run(&self, _: &str, matches: &ArgMatches, _: Format) -> Result<Outcome, UsageError> {
+        let place = Place::from_arg_matches(matches)?;
+        let (name, matches) = matches.subcommand().unwrap_or(("", matches));
+        let mut entries = self.entries.iter();
+        let entry = (entries.find(|it| it.names().command == name)).unwrap_or(&self.entries[0]);
+        let known = entry.flags(Purpose::Check, Command::new(""));
+        let flags = Flags::given(known.get_arguments(), matches);
+        for flag in flags.names().filter(|it| IGNORED.contains(&&it[2..])) {
+            tell!("note: {flag} has no effect on 'spawn'");
+        }
+        let mutant = matches.get_one::<String>("mutant").map(String::as_str);
+        let model = entry.model().chosen(&flags, mutant, Purpose::Check)?;
+        run(&model, &place).map_err(UsageError)?;
+        Ok(Outcome::AsExpected)
+    }
+}
+
 /// Where the processes run.
 #[derive(Args)]
-pub struct Place {
+struct Place {
     /// The first UDP port of a consecutive range; 0 picks any free ports
     #[arg(long, global = true, default_value_t = 3001)]
     port: u16,
@@ -99,13 +181,14 @@ fn loopback_socket() -> io::Result<UdpSocket> {
     UdpSocket::bind((Ipv4Addr::LOCALHOST, 0))
 }
 
-pub fn run(model: &Model, place: &Place) -> Result<(), String> {
+fn run(model: &Model, place: &Place) -> Result<(), String> {
     if place.port == 0 && place.directory.is_some() {
         return Err("--directory needs the same ports at each start: omit --port 0".to_owned());
     }
     let directory = place.enter()?;
     let cluster = model
-        .cluster(|count| place.addresses(count).and_then(owning_all_records))
+        .cluster(&|count| place.addresses(count).and_then(owning_all_records))
+        .map_err(|error| error.0)
         .inspect_err(|_| {
             if place.directory.is_none() {
                 // The temporary directory is still empty.

@@ -42,16 +42,18 @@ fn pairs<P: Protocol, N: Needs>(features: &[Feature<P, N>]) -> Vec<Pair> {
     all
 }
 
-/// Each pair, with its model's name on the command line.
-pub(crate) fn all() -> impl Iterator<Item = (&'static str, &'static Pair)> {
-    ALL.iter()
-        .flat_map(|(model, pairs)| pairs.iter().map(|pair| (*model, pair)))
+/// The pairs of the model with this name on the command line.
+pub(crate) fn of(model: &str) -> &'static [Pair] {
+    let found = ALL.iter().find(|(own, _)| *own == model);
+    found.map_or(&[], |(_, pairs)| pairs)
 }
 
 /// The flags of the pair with these `names`, such as `"reads,snapshots"`.
 fn size(model: &str, names: &str) -> &'static str {
-    let found = all().find(|(own, pair)| *own == model && names.split(',').eq(pair.names));
-    let (_, pair) = found.unwrap_or_else(|| panic!("{model} has no pair {names}"));
+    let found = of(model)
+        .iter()
+        .find(|pair| names.split(',').eq(pair.names));
+    let pair = found.unwrap_or_else(|| panic!("{model} has no pair {names}"));
     &pair.flags
 }
 

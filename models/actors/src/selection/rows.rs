@@ -1,11 +1,57 @@
-//! One check of `cargo actors`, as a command that a user can repeat.
+//! A protocol's default checks, and the sentences that sum them up.
+//!
+//! A sentence may sum up several checks, but it claims only what one of them shows as a whole. It
+//! names only the properties that a planted bug violates at that size.
 
 use itertools::Itertools;
 
-use super::{Model, Simulation};
-use crate::sizes;
+use super::sampled::SampledLine;
+use crate::features::pairs::Pair;
+use crate::sizes::DEEP_LIVENESS;
 
-/// One check of the default run or of `--deep`.
+/// The number of walks that the default run takes through each log.
+pub const SEEDS: u64 = 80;
+
+/// The default run demands each witness of this many walks, so that none depends on a lucky seed.
+pub const WITNESSES: u64 = 3;
+
+/// The checks of one protocol.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct DefaultChecks {
+    /// The protocol's part of the summary.
+    pub summary: Section,
+    /// The checks that the summary only counts. `--verbose` prints their sentences.
+    pub further: Section,
+    /// The checks of `--deep` that `.ci/run` runs on every change.
+    pub in_ci: Vec<Row>,
+    /// The other checks of `--deep`.
+    pub nightly: Vec<Row>,
+}
+
+/// A heading with its lines.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Section {
+    /// Follows the protocol's name, and gives the size that the lines share.
+    pub size: &'static str,
+    /// The sentences.
+    pub lines: Vec<Line>,
+}
+
+/// A sentence of the summary.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Line {
+    /// `✓` for exhaustive searches, `!` for an expected violation, and `≈` for random runs.
+    pub mark: char,
+    /// `{time}` stands for the longest time to a liveness goal among the rows.
+    pub text: String,
+    /// The sentence is true if all of these pass.
+    pub rows: Vec<Row>,
+}
+
+/// One check, as a command that a user can repeat.
 #[derive(Clone, Copy, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct Row {
@@ -19,6 +65,8 @@ pub struct Row {
     pub features: Option<[&'static str; 2]>,
     /// The approximate processor time, by which the default run orders and limits its checks.
     pub(super) seconds: f32,
+    /// Whether the check starts first, because the summary's first lines wait for it.
+    pub(super) starts_first: bool,
 }
 
 /// How a [`Row`] checks its model.
@@ -33,82 +81,108 @@ pub enum Method {
     Stateright,
     /// Stateright's search confirms the worst case of the liveness property whose name has this word.
     StaterightLiveness(&'static str),
-    /// Random runs with delays must meet the deadline of the model's sampled line with this index.
-    Sample(usize),
+    /// Random runs with delays must meet a deadline.
+    Sample(SampledLine),
     /// Long random walks check every property.
     Walks,
-    /// The flags say everything, including the disks.
-    AsGiven,
 }
 
-impl Row {
-    pub(super) const fn new(
-        model: &'static str,
-        flags: &'static str,
-        method: Method,
-        seconds: f32,
-    ) -> Self {
-        Self {
-            model,
+/// Makes the rows of the model with this name on the command line.
+#[derive(Clone, Copy)]
+pub struct Rows(pub &'static str);
+
+impl Rows {
+    pub fn by(self, method: Method, flags: &'static str, seconds: f32) -> Row {
+        Row {
+            model: self.0,
             flags,
             method,
             features: None,
             seconds,
+            starts_first: false,
         }
     }
 
-    /// The one search that `check MODEL` runs with these flags, which must choose the disks.
-    pub(crate) fn as_given(model: &'static str, flags: String) -> Self {
-        Self::new(model, flags.leak(), Method::AsGiven, 1.0)
+    pub fn search(self, flags: &'static str, seconds: f32) -> Row {
+        self.by(Method::Search, flags, seconds)
     }
 
-    /// One protocol's checks of the default run, from the cheapest.
-    pub(crate) fn of_model(model: &str) -> Vec<Self> {
-        let mut rows = Self::default_run();
-        rows.retain(|row| row.model == model);
-        rows.sort_by(|one, other| one.rank().total_cmp(&other.rank()));
-        rows
+    pub fn searches(self, sizes: &[&'static str], seconds: f32) -> Vec<Row> {
+        sizes.iter().map(|it| self.search(it, seconds)).collect()
     }
 
-    /// The checks of `--deep` that `.ci/run` runs on every change.
-    pub fn of_ci() -> Vec<Self> {
-        let mut rows = Self::searches("raft", sizes::DEEP_RAFT.in_ci);
-        rows.extend(Self::searches("multi-paxos", sizes::DEEP_MULTI_PAXOS.in_ci));
-        rows
+    /// The sizes at which `--deep` lets Stateright's checker confirm liveness.
+    pub fn deep_liveness(self) -> Vec<Row> {
+        let own = DEEP_LIVENESS.into_iter().filter(|it| it.0 == self.0);
+        let row = |(_, flags, word)| self.by(Method::StaterightLiveness(word), flags, 0.0);
+        own.map(row).collect()
     }
 
-    /// All checks that `--deep` adds.
-    pub fn deep() -> Vec<Self> {
-        let mut rows = Self::of_ci();
-        rows.push(Self::new("raft", sizes::TWO_TERMS, Method::Stateright, 0.0));
-        for (model, flags, word) in sizes::DEEP_LIVENESS {
-            rows.push(Self::new(
-                model,
-                flags,
-                Method::StaterightLiveness(word),
-                0.0,
-            ));
+    pub fn samples(self, lines: Vec<SampledLine>, seconds: f32) -> Vec<Row> {
+        let row = |line: SampledLine| self.by(Method::Sample(line), line.size, seconds);
+        lines.into_iter().map(row).collect()
+    }
+
+    /// The sentence about the generated check of each pair of features.
+    pub(crate) fn pairs(self, pairs: &'static [Pair]) -> Line {
+        let row = |pair: &'static Pair| Row {
+            features: Some(pair.names),
+            ..self.search(&pair.flags, pair.seconds)
+        };
+        let features = pairs.iter().flat_map(|it| it.names).unique().join(", ");
+        let text = format!(
+            "It passes with {} pairs of these features, each at the least size at which one run \
+             has both: {features}.",
+            pairs.len()
+        );
+        Line::holds(&text, pairs.iter().map(row))
+    }
+}
+
+impl Line {
+    pub(crate) fn new(mark: char, text: &str, rows: impl IntoIterator<Item = Row>) -> Self {
+        Self {
+            mark,
+            text: text.to_owned(),
+            rows: rows.into_iter().collect(),
         }
-        rows.extend(Self::searches("raft", sizes::DEEP_RAFT.nightly));
-        rows.extend(Self::searches(
-            "multi-paxos",
-            sizes::DEEP_MULTI_PAXOS.nightly,
-        ));
-        for model in ["raft", "multi-paxos"] {
-            rows.extend(Self::searches(model, &sizes::DEEP_BROKEN_LINKS));
-        }
-        for flags in sizes::scenarios::DEEP {
-            rows.push(Self::new("raft", flags, Method::Search, 0.0));
-            if !flags.contains("--scenario=membership") {
-                rows.push(Self::new("multi-paxos", flags, Method::Search, 0.0));
-            }
-        }
-        rows
     }
 
-    fn searches(model: &'static str, sizes: &[&'static str]) -> Vec<Self> {
-        let search = |flags: &&'static str| Self::new(model, flags, Method::Search, 0.0);
-        sizes.iter().map(search).collect()
+    pub(crate) fn holds(text: &str, rows: impl IntoIterator<Item = Row>) -> Self {
+        Self::new('✓', text, rows)
+    }
+}
+
+impl Section {
+    pub(crate) fn further(lines: Vec<Line>) -> Self {
+        Self {
+            size: " in further checks, each at a size of its own",
+            lines,
+        }
+    }
+}
+
+impl DefaultChecks {
+    /// The checks of the default run. The first one covers liveness.
+    pub fn rows(&self) -> Vec<Row> {
+        let mut lines = Vec::from_iter(self.summary.lines.iter().chain(&self.further.lines));
+        lines.sort_by_key(|line| !line.text.starts_with("Liveness"));
+        let rows = lines.into_iter().flat_map(|line| &line.rows).copied();
+        rows.unique_by(Row::command).collect()
+    }
+
+    /// The checks that `--deep` adds.
+    pub fn deep(&self) -> Vec<Row> {
+        [&self.in_ci[..], &self.nightly].concat()
+    }
+}
+
+impl Row {
+    pub(crate) fn first(self) -> Self {
+        Self {
+            starts_first: true,
+            ..self
+        }
     }
 
     /// Whether safety is checked only before stabilisation, which is several times as fast.
@@ -121,66 +195,39 @@ impl Row {
             }
             None => self.flags.is_empty(),
         };
-        !is_late
+        !is_late && matches!(self.method, Method::Search | Method::SafetySearch)
     }
 
-    /// The model at this row's size.
-    pub fn sized_model(&self) -> Model {
-        let model = Model::named(self.model).at(self.flags);
-        let model = model.with_early_safety(self.has_early_safety());
-        match self.loses_writes() {
-            true => model.losing_writes(),
-            false => model,
+    /// The flags of the model. They state the disks, so that the row is exactly one search. Only a
+    /// default size loses writes without saying so.
+    pub fn model_flags(&self) -> String {
+        let mut flags = self.flags.to_owned();
+        if flags.is_empty() && self.method == Method::Search {
+            flags += " --lost-writes=lazy";
+        } else if !flags.contains("--lost-writes") {
+            flags += " --lost-writes=none";
         }
-    }
-
-    /// Whether the row loses lazy writes, although its flags do not choose its disks.
-    fn loses_writes(&self) -> bool {
-        matches!(self.method, Method::Search | Method::SafetySearch)
-            && sizes::WITH_LOST_WRITES.contains(&(self.model, self.flags))
-    }
-
-    /// The flags of the size. They state the disks, so that the row is exactly one search.
-    fn flags_with_disks(&self) -> String {
-        match self.flags {
-            flags if flags.contains("--lost-writes") => flags.to_owned(),
-            flags if self.loses_writes() => format!("{flags} --lost-writes=lazy"),
-            flags => format!("{flags} --lost-writes=none"),
+        if let Some([one, other]) = self.features {
+            flags += &format!(" --together={one},{other}");
         }
+        if self.has_early_safety() {
+            flags += " --early-safety";
+        }
+        flags
     }
 
     /// The arguments of `cargo actors` that perform this check. They need no quotes in a shell.
     pub fn command(&self) -> String {
-        let (model, mut flags) = (self.model, self.flags_with_disks());
-        if let Some([one, other]) = self.features {
-            flags += &format!(" --together={one},{other}");
-        }
-        let early = if self.has_early_safety() {
-            "--early-safety"
-        } else {
-            ""
-        };
+        let (model, flags) = (self.model, self.model_flags());
         let command = match self.method {
-            Method::AsGiven => format!("check {model} {flags}"),
-            Method::Search => format!("check {model} {flags} {early}"),
-            Method::SafetySearch => format!("check {model} {flags} --safety {early}"),
+            Method::Search => format!("check {model} {flags}"),
+            Method::SafetySearch => format!("check {model} {flags} --safety"),
             Method::Stateright => format!("check {model} {flags} --engine=stateright"),
             Method::StaterightLiveness(word) => format!(
                 "check {model} {flags} --engine=stateright --confirm-liveness --property={word}"
             ),
-            Method::Sample(index) => {
-                let line = self.sized_model().sampled_lines().remove(index);
-                format!(
-                    "sample {model} {} --lost-writes=none {}",
-                    line.size,
-                    line.flags()
-                )
-            }
-            Method::Walks => format!(
-                "simulate {model} --seeds={} --witnesses={}",
-                Simulation::SEEDS,
-                Simulation::WITNESSES
-            ),
+            Method::Sample(line) => format!("sample {model} {flags} {}", line.flags()),
+            Method::Walks => format!("simulate {model} --seeds={SEEDS} --witnesses={WITNESSES}"),
         };
         command.split_whitespace().join(" ")
     }

@@ -1,22 +1,28 @@
-//! Gives one of the four main protocols to the command line and the Explorer.
+//! Adds the catalogue's instances to one of the protocols of `cargo actors`.
 
 use clap::{ArgMatches, Command};
-use quorate_actors::selection::{INSTANCE, Model};
-use quorate_checker::Settings;
+use quorate_actors::selection::{ActorEntry, INSTANCE};
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{Entry, InstanceSummary, MutantSummary, Subject, UsageError};
-use quorate_checker::explorer::{About, Opened};
-use quorate_checker::instances::{Instance, read_headings};
+use quorate_checker::entry::{
+    Built, Checks, Entry, Example, Flags, InstanceSummary, Label, MutantSummary, Purpose,
+    Selection, Sizes, UsageError,
+};
+use quorate_checker::instances::{DEFAULT, Instance, read_headings};
 use quorate_checker::presentation::{Headline, Presentation};
-use quorate_checker::report::{AddedTable, MutantReport, Report};
+use quorate_checker::report::{AddedTable, Report};
 use quorate_checker::tours::{Tour, read_tours};
-use serde_json::{Value, json};
+use quorate_checker::{Sampling, Settings};
+use serde_json::json;
 
-use super::flags::Flags;
 use super::guide;
-use super::size::{self, Size};
+use super::refined::{REFINEMENT, Refined, without_own};
 use crate::presentation::Titles;
 use crate::{atomic_commit, refinement};
+
+const INTRODUCTION: &str = "Quorate's own checker covers every run of small models. In the first \
+    four, messages are lost, repeated and reordered, and processes restart. Their liveness assumes \
+    that these faults end, and that messages then arrive without delay. “Within 4 s” means at most \
+    4 simulated seconds after the faults have ended.";
 
 /// The only expected violation among the models of `cargo actors`, and its reason.
 const BLOCKS: (&str, &str) = (
@@ -26,12 +32,13 @@ const BLOCKS: (&str, &str) = (
 
 pub struct MainProtocol {
     pub name: &'static str,
-    pub summary: &'static str,
     /// The named sizes, in the format of an `instances.txt`.
     pub instances: &'static str,
     pub tours: &'static str,
     pub run: Run,
-    pub headlines: fn() -> Vec<Headline>,
+    pub refined: Refined,
+    /// The sentence about the guide's run, if it shows a limit of the protocol.
+    pub limit: fn() -> Option<Headline>,
     /// The tables of `--verbose`, given the protocol's name.
     pub tables: fn(&'static str) -> Vec<AddedTable>,
 }
@@ -44,112 +51,76 @@ pub struct Run {
     pub check: fn() -> Box<dyn AnyModel>,
 }
 
-/// The model that an instance or a mutant has with the user's flags.
-struct Chosen {
-    /// The instance's name, followed by the user's flags.
-    name: String,
-    summary: &'static str,
-    parameters: Value,
-    assumptions: Vec<String>,
-    check: Box<dyn AnyModel>,
-    mutant: Option<MutantSummary>,
-}
-
 impl MainProtocol {
-    fn model(&self) -> Model {
-        let mut all = Model::all().into_iter();
-        let model = all.find(|it| it.names().report == self.name);
-        model.expect("`cargo actors` has this protocol")
+    fn actors(&self) -> &'static ActorEntry {
+        ActorEntry::named(self.name)
     }
 
-    fn instance(&self, name: &str) -> Result<Instance<()>, UsageError> {
+    /// The instance that `selection` names, unless that is the default size or the mutant's own.
+    fn instance(&self, selection: &Selection) -> Result<Option<Instance<()>>, UsageError> {
+        let Some(name) = selection.instance.as_deref() else {
+            return Ok(None);
+        };
+        if name == DEFAULT || name == INSTANCE && selection.mutant.is_some() {
+            return Ok(None);
+        }
         let mut all = read_headings(self.instances);
+        all.push(Instance::new(self.run.instance, self.run.summary, ()));
         match all.iter().position(|it| it.name == name) {
-            Some(place) => Ok(all.swap_remove(place)),
+            Some(place) => Ok(Some(all.swap_remove(place))),
             None => {
-                let known = all.iter().map(|it| it.name).chain([self.run.instance]);
                 let what = format!("instance of {}", self.name);
-                Err(UsageError::unknown(&what, name, known))
+                Err(UsageError::unknown(
+                    &what,
+                    name,
+                    all.iter().map(|it| it.name),
+                ))
             }
         }
     }
 
-    fn mutant(&self, name: &str) -> Result<MutantSummary, UsageError> {
-        let all = self.mutants();
-        let found = all.iter().find(|it| it.mutant == name).cloned();
-        let what = format!("mutant of {}", self.name);
-        found.ok_or_else(|| UsageError::unknown(&what, name, all.iter().map(|it| it.mutant)))
-    }
-
-    fn choose(&self, subject: Subject<'_>, given: &Flags) -> Result<Chosen, UsageError> {
-        let (instance, mutant) = match subject {
-            Subject::Instance(name) => (Some(name), None),
-            Subject::Mutant { name, instance } => (instance, Some(self.mutant(name)?)),
-        };
-        if instance == Some(self.run.instance) {
-            return self.guide_run(given.is_empty() && mutant.is_none());
-        }
-        let mutant_name = mutant.as_ref().map(|it| it.mutant);
-        let (name, summary, flags) = match instance {
-            Some(name) => {
-                let instance = self.instance(name)?;
-                let flags = Flags::of_text(&instance.flags);
-                (instance.name, instance.summary, flags)
-            }
-            None => {
-                let summary = "the size at which the bug shows";
-                (INSTANCE, summary, self.size_of_mutant(mutant_name, given))
-            }
-        };
-        let size = Size::new(&self.model(), &flags.with(given), mutant_name)?;
-        Ok(Chosen {
-            name: format!("{name} {given}").trim_end().to_owned(),
-            summary,
-            parameters: size.parameters(),
-            assumptions: size.assumptions(),
-            check: size.check()?,
-            mutant,
-        })
-    }
-
-    /// A mutant's size applies only as a whole, so any flag of the user lifts its atomic disks.
-    fn size_of_mutant(&self, name: Option<&str>, given: &Flags) -> Flags {
-        let mut sizes = self.model().mutant_sizes().into_iter();
-        let (_, size) = sizes.find(|it| Some(it.0) == name).unwrap_or_default();
-        if given.is_empty() {
-            Flags::of_text("--lost-writes none").with(&Flags::of_text(size))
+    fn build_instance(
+        &self,
+        instance: &Instance<()>,
+        selection: &Selection,
+        purpose: Purpose,
+    ) -> Result<Built, UsageError> {
+        let flags = Flags::of_text(&instance.flags).with(&selection.flags);
+        let mut built = if instance.name == self.run.instance {
+            self.guide_run(selection)?
         } else {
-            Flags::of_text(size)
+            let model = self.actors().model();
+            let model = model.sized(&without_own(&flags)?, selection.mutant.as_deref())?;
+            match purpose {
+                _ if flags.has(REFINEMENT) => self.refined.build(self.actors(), &model, &flags)?,
+                // The walks go through this size, and draw none of their own.
+                Purpose::Simulate => model.build(Purpose::Explore)?,
+                _ => model.build(purpose)?,
+            }
+        };
+        let name = [vec![instance.name.to_owned()], selection.flags.words()];
+        built.label.instance = name.concat().join(" ");
+        if selection.flags.is_empty() {
+            built.label.summary = instance.summary;
         }
+        Ok(built)
     }
 
-    fn guide_run(&self, is_unchanged: bool) -> Result<Chosen, UsageError> {
-        if !is_unchanged {
+    fn guide_run(&self, selection: &Selection) -> Result<Built, UsageError> {
+        if !selection.flags.is_empty() || selection.mutant.is_some() {
             return Err(UsageError(format!(
                 "the instance '{}' is a model of its own: omit all parameters and --mutant",
                 self.run.instance
             )));
         }
-        Ok(Chosen {
-            name: self.run.instance.to_owned(),
-            summary: self.run.summary,
+        let label = Label {
+            model: self.name,
+            bounds: self.run.bounds.to_owned(),
             parameters: json!({ "bounds": self.run.bounds }),
-            assumptions: Vec::new(),
-            check: (self.run.check)(),
-            mutant: None,
-        })
-    }
-
-    fn given(&self, matches: &ArgMatches) -> Flags {
-        Flags::given(&self.flags(Command::new(self.name)), matches)
-    }
-
-    fn report(&self, chosen: Chosen, settings: &Settings<'_>) -> Report {
-        let named = (self.name, chosen.name, chosen.parameters);
-        let mut report = chosen.check.check_instance(named, settings);
-        report.restrictions.extend(chosen.assumptions);
-        report.present(&self.presentation());
-        report
+            ..Label::default()
+        };
+        let check = (self.run.check)();
+        Ok(Built { check, label })
     }
 }
 
@@ -159,7 +130,7 @@ impl Entry for MainProtocol {
     }
 
     fn summary(&self) -> &'static str {
-        self.summary
+        self.actors().summary()
     }
 
     fn presentation(&self) -> Presentation {
@@ -172,97 +143,115 @@ impl Entry for MainProtocol {
             ],
             &[BLOCKS],
         );
-        let names = self.model().names();
-        let mut shown = Presentation::default();
+        let mut shown = self.actors().presentation();
         (shown.titles, shown.reasons) = TITLES.texts();
-        shown.heading = Some(names.heading);
-        shown.alias = Some(names.command).filter(|it| *it != self.name);
-        shown.headlines = (self.headlines)();
+        shown.headlines = Vec::from_iter((self.limit)());
+        shown.headlines.push(refinement::headline());
         shown.headline_instances = vec![INSTANCE, self.run.instance];
-        shown.shared = Some(refinement::headline());
-        shown.bounds = |parameters| bounds(parameters).to_owned();
-        shown.largest_bounds = Some(|all| bounds(all[0]).to_owned());
+        shown.bounds = |parameters| parameters["bounds"].as_str().unwrap_or_default().to_owned();
         shown
     }
 
     fn instances(&self) -> Vec<InstanceSummary> {
-        let (model, mut all) = (self.model(), Vec::new());
-        for instance in read_headings::<()>(self.instances) {
-            let size = Size::new(&model, &Flags::of_text(&instance.flags), None);
-            all.push(InstanceSummary {
-                parameters: size.expect("the flags are valid").parameters(),
+        let mut all = read_headings(self.instances);
+        all.push(Instance::new(self.run.instance, self.run.summary, ()));
+        let summary = |instance: &Instance<()>| {
+            let built = self.build_instance(instance, &self.selection(), Purpose::Explore);
+            let mut label = built.expect("the flags are valid").label;
+            label.parameters["bounds"] = label.bounds.into();
+            InstanceSummary {
+                parameters: label.parameters,
                 ..instance.summary(self.name)
-            });
-        }
-        let parameters = json!({ "bounds": self.run.bounds });
-        all.push(Instance::new(self.run.instance, self.run.summary, parameters).summary(self.name));
-        all
+            }
+        };
+        all.iter().map(summary).collect()
     }
 
     fn mutants(&self) -> Vec<MutantSummary> {
-        self.model().mutants()
+        self.actors().mutants()
+    }
+
+    fn has_mutants(&self) -> bool {
+        true
+    }
+
+    fn purpose_of_mutant(&self, name: &str) -> Purpose {
+        self.actors().purpose_of_mutant(name)
     }
 
     fn tours(&self) -> Vec<Tour> {
         read_tours(self.tours)
     }
 
-    fn flags(&self, command: Command) -> Command {
-        size::with_flags(&self.model(), command)
+    fn flags(&self, purpose: Purpose, command: Command) -> Command {
+        match purpose {
+            Purpose::Sample => self.actors().flags(purpose, command),
+            // The walks of an instance or of a refinement have any size.
+            Purpose::Simulate => self.flags(Purpose::Check, command),
+            _ => self
+                .refined
+                .with_flags(self.actors().flags(purpose, command)),
+        }
     }
 
-    fn check(
-        &self,
-        instance: &str,
-        flags: &ArgMatches,
-        settings: &Settings<'_>,
-    ) -> Result<Report, UsageError> {
-        let chosen = self.choose(Subject::Instance(instance), &self.given(flags))?;
-        Ok(self.report(chosen, settings))
+    fn build(&self, selection: &Selection, purpose: Purpose) -> Result<Built, UsageError> {
+        let (flags, mutant) = (&selection.flags, selection.mutant.as_deref());
+        let mut built = match self.instance(selection)? {
+            Some(instance) => self.build_instance(&instance, selection, purpose)?,
+            None if flags.has(REFINEMENT) => {
+                let model = self.actors().model();
+                let model = model.chosen(&without_own(flags)?, mutant, Purpose::Check)?;
+                self.refined.build(self.actors(), &model, flags)?
+            }
+            None => {
+                without_own(flags)?;
+                self.actors().build(selection, purpose)?
+            }
+        };
+        built.label.selection = selection.clone();
+        built.label.presentation = self.presentation();
+        Ok(built)
+    }
+
+    fn sizes(&self, selection: &Selection, has_own_engine: bool) -> Result<Sizes, UsageError> {
+        if self.instance(selection)?.is_some() || selection.flags.has(REFINEMENT) {
+            return Ok(Sizes {
+                main: vec![selection.clone()],
+                smaller: Vec::new(),
+            });
+        }
+        without_own(&selection.flags)?;
+        let mut sizes = self.actors().sizes(selection, has_own_engine)?;
+        if !selection.is_specific() {
+            let listed = self.instances().into_iter().filter(|it| it.by_default);
+            (sizes.main).extend(listed.map(|it| selection.in_instance(it.instance)));
+        }
+        Ok(sizes)
+    }
+
+    fn checks(&self) -> Result<Checks, UsageError> {
+        let mut checks = self.actors().checks()?;
+        let own = Checks::of_instances(&self.instances(), &self.presentation());
+        checks.rows.extend(own.rows);
+        checks.deep.extend(own.deep);
+        checks.summary.lines.extend(own.summary.lines);
+        checks.frame.introduction = INTRODUCTION;
+        Ok(checks)
+    }
+
+    fn prepare_sample(&self, selection: &Selection, settings: &mut Sampling, matches: &ArgMatches) {
+        self.actors().prepare_sample(selection, settings, matches);
+    }
+
+    fn liveness_assumptions(&self, selection: &Selection) -> Vec<String> {
+        self.actors().liveness_assumptions(selection)
+    }
+
+    fn examples(&self, purpose: Purpose) -> Vec<Example> {
+        self.actors().examples(purpose)
     }
 
     fn tables(&self, _: &[Report], _: &Settings<'_>) -> Vec<AddedTable> {
         (self.tables)(self.name)
     }
-
-    fn check_mutant_in(
-        &self,
-        mutant: &MutantSummary,
-        flags: &str,
-        settings: &Settings<'_>,
-    ) -> Result<MutantReport, UsageError> {
-        let subject = Subject::Mutant {
-            name: mutant.mutant,
-            instance: Some(mutant.instance).filter(|it| *it != INSTANCE),
-        };
-        let settings = Settings {
-            properties: Some(&[mutant.breaks]),
-            fails_fast: true,
-            ..settings.clone()
-        };
-        let chosen = self.choose(subject, &Flags::of_text(flags))?;
-        Ok(self.report(chosen, &settings).into_mutant(mutant))
-    }
-
-    fn parameters(&self, subject: Subject<'_>, flags: &ArgMatches) -> Option<Value> {
-        Some(self.choose(subject, &self.given(flags)).ok()?.parameters)
-    }
-
-    fn open(&self, subject: Subject<'_>, flags: &ArgMatches) -> Result<Opened, UsageError> {
-        let chosen = self.choose(subject, &self.given(flags))?;
-        let exhibit = chosen.check.exhibit(chosen.mutant.as_ref());
-        Ok(Opened {
-            about: About {
-                model: self.name,
-                instance: chosen.name,
-                summary: chosen.summary,
-                mutant: chosen.mutant,
-            },
-            exhibit: exhibit.presented(self.presentation()),
-        })
-    }
-}
-
-fn bounds(parameters: &Value) -> &str {
-    parameters["bounds"].as_str().unwrap_or_default()
 }

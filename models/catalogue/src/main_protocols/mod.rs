@@ -7,21 +7,16 @@ use quorate_checker::presentation::Headline;
 use crate::{atomic_commit, cost};
 
 mod entry;
-mod flags;
 mod guide;
 pub mod paxos_cost;
-mod size;
+mod refined;
 
 pub(crate) use entry::MainProtocol;
 use entry::Run;
 use guide::{LIVELOCK, NON_BLOCKING, SPLIT_VOTES};
-use quorate_actors::selection::INSTANCE;
-
-const SETTLES: &str = "all running servers commit one leader's log";
 
 pub(crate) static TWO_PHASE_COMMIT: MainProtocol = MainProtocol {
     name: "two-phase-commit",
-    summary: "atomic commit with presumed abort",
     instances: include_str!("instances-2pc.txt"),
     tours: include_str!("tours-2pc.txt"),
     run: Run {
@@ -30,16 +25,13 @@ pub(crate) static TWO_PHASE_COMMIT: MainProtocol = MainProtocol {
         bounds: "2 participants, 1 transaction, 1 permanent crash",
         check: guide::gone_for_good::check,
     },
-    headlines: || {
-        vec![
-            Headline::holds_in("agreement", INSTANCE, "agreement"),
-            Headline::holds_in("nobody stays in doubt", INSTANCE, "nobody stays in doubt"),
-            Headline::violated_in(
-                NON_BLOCKING,
-                "gone-for-good",
-                "blocks if the coordinator never recovers",
-            ),
-        ]
+    refined: refined::TWO_PHASE_COMMIT,
+    limit: || {
+        Some(Headline::violated_in(
+            NON_BLOCKING,
+            "gone-for-good",
+            "blocks if the coordinator never recovers",
+        ))
     },
     tables: |name| {
         let participants = usize::from(atomic_commit::cost::PARTICIPANTS);
@@ -53,7 +45,6 @@ pub(crate) static TWO_PHASE_COMMIT: MainProtocol = MainProtocol {
 
 pub(crate) static PAXOS: MainProtocol = MainProtocol {
     name: "paxos",
-    summary: "single-decree consensus",
     instances: include_str!("instances-paxos.txt"),
     tours: include_str!("tours-paxos.txt"),
     run: Run {
@@ -62,24 +53,19 @@ pub(crate) static PAXOS: MainProtocol = MainProtocol {
         bounds: "2 proposers, 2 acceptors, any number of ballots, at most 4 messages in flight",
         check: guide::duel::check,
     },
-    headlines: || {
-        let decides = "a proposed value leads to a decision";
-        vec![
-            Headline::holds_in("agreement", INSTANCE, "agreement"),
-            Headline::holds_in(decides, INSTANCE, "a value is chosen"),
-            Headline::violated_in(
-                LIVELOCK,
-                "duel",
-                "proposers may duel forever under asynchrony",
-            ),
-        ]
+    refined: refined::PAXOS,
+    limit: || {
+        Some(Headline::violated_in(
+            LIVELOCK,
+            "duel",
+            "proposers may duel forever under asynchrony",
+        ))
     },
     tables: |name| vec![cost::table(&paxos_cost::costs(name, paxos_cost::ACCEPTORS))],
 };
 
 pub(crate) static RAFT: MainProtocol = MainProtocol {
     name: "raft",
-    summary: "a replicated log, with snapshots, reads, sessions and membership changes",
     instances: include_str!("instances-raft.txt"),
     tours: include_str!("tours-raft.txt"),
     run: Run {
@@ -88,23 +74,19 @@ pub(crate) static RAFT: MainProtocol = MainProtocol {
         bounds: "3 servers, any number of terms, one term at a time",
         check: guide::split_votes::check,
     },
-    headlines: || {
-        vec![
-            Headline::holds_in("State Machine Safety", INSTANCE, "State Machine Safety"),
-            Headline::holds_in(SETTLES, INSTANCE, "all commit one log"),
-            Headline::violated_in(
-                SPLIT_VOTES,
-                "split-votes",
-                "votes may split forever under asynchrony",
-            ),
-        ]
+    refined: refined::RAFT,
+    limit: || {
+        Some(Headline::violated_in(
+            SPLIT_VOTES,
+            "split-votes",
+            "votes may split forever under asynchrony",
+        ))
     },
     tables: |_| Vec::new(),
 };
 
 pub(crate) static MULTI_PAXOS: MainProtocol = MainProtocol {
     name: "multi-paxos",
-    summary: "a replicated log on Paxos, with snapshots, reads and sessions",
     instances: include_str!("instances-multi-paxos.txt"),
     tours: "",
     run: Run {
@@ -113,11 +95,7 @@ pub(crate) static MULTI_PAXOS: MainProtocol = MainProtocol {
         bounds: "4 servers in a star, with Pre-Vote",
         check: guide::star::check,
     },
-    headlines: || {
-        vec![
-            Headline::holds_in("one value in each slot", INSTANCE, "one value in each slot"),
-            Headline::holds_in(SETTLES, INSTANCE, "all commit one log"),
-        ]
-    },
+    refined: refined::MULTI_PAXOS,
+    limit: || None,
     tables: |_| Vec::new(),
 };

@@ -45,7 +45,10 @@ properties! {
 
 /// The line of the catalogue's summary.
 pub(crate) fn headline() -> Headline {
-    Headline::holds(REFINES, "Refinement of {models}").with_bounds_of("refinement")
+    Headline::holds(
+        REFINES,
+        "each step refines the abstract protocol that `prove` proves",
+    )
 }
 
 fn evaluator(text: &str, fixed: &[(&str, Vec<Element>)]) -> Evaluator {

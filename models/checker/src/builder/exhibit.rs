@@ -69,7 +69,6 @@ fn search(check: &Check, choices: &Choices, declared: usize, watched: Watched<'_
     let request = Request {
         named: Default::default(),
         settings: settings.clone(),
-        target: None,
     };
     // A report formats the model's values, and a panic there must not cost the verdicts.
     let describe = || report(check, &checked, choices, &request, &settings);

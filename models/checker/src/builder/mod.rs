@@ -17,8 +17,9 @@ use crate::families::check::AnyModel;
 use crate::families::request::Request;
 use crate::properties::{Checkable, Condition, Fairness, NO_DEADLOCK, Property, Strength};
 use crate::reports::exhibit::Exhibit;
-use crate::reports::listed::MutantSummary;
+use crate::reports::listed::{MutantSummary, UsageError};
 use crate::reports::report::Report;
+use crate::reports::samples::{SampleReport, Sampling};
 use crate::search::actors::CheckableActor;
 
 mod actors;
@@ -63,7 +64,7 @@ where
 }
 
 /// Runs the checker's command line on a Stateright model: `check` (the default), `simulate`,
-/// `explore` and `draw`. [`ModelCheck`] says how the model is checked. For an `ActorModel`,
+/// `explore` and the other commands. [`ModelCheck`] says how the model is checked. For an `ActorModel`,
 /// [`actors`] is faster.
 ///
 /// ```no_run
@@ -489,6 +490,10 @@ impl<M: Checkable> ModelCheck<M> {
 impl<M: Checkable> AnyModel for ModelCheck<M> {
     fn run(&self, request: &Request<'_>) -> Report {
         self.erase().run(request)
+    }
+
+    fn sampled(&self, settings: &Sampling) -> Result<SampleReport, UsageError> {
+        self.erase().sampled(settings)
     }
 
     fn exhibit(&self, mutant: Option<&MutantSummary>) -> Exhibit {

@@ -11,16 +11,13 @@ use super::exhibit::exhibit;
 use super::explanations::report;
 use super::invariants::check_along_counterexamples;
 use super::sampler::sample;
-use crate::cli::AddedCommand;
 use crate::cli::program::{Confirmed, Program};
-use crate::cli::sample::SampleCommand;
-use crate::families::check::AnyModel;
+use crate::families::check::{AnyModel, NEEDS_ACTORS};
 use crate::families::request::Request;
 use crate::reports::exhibit::Exhibit;
-use crate::reports::listed::MutantSummary;
-use crate::reports::presentation::Presentation;
+use crate::reports::listed::{MutantSummary, UsageError};
 use crate::reports::report::Report;
-use crate::reports::samples::Sampling;
+use crate::reports::samples::{SampleReport, Sampling};
 use crate::tell;
 
 pub const NEEDS_HINTS: &str = "the model declares no rounds: call `ModelCheck::rounds` first";
@@ -36,13 +33,7 @@ pub struct Erased {
 
 impl Erased {
     pub fn main(self, arguments: Vec<OsString>) -> ExitCode {
-        let own = self.clone();
-        let sample =
-            SampleCommand(move |settings: &Sampling| sample((own.make)(), &own.choices, settings));
-        let sample: &dyn AddedCommand = Box::leak(Box::new(sample));
-        let commands = Vec::from_iter((self.make)().phases().and(Some(sample)));
-        self.program()
-            .main_with_commands(arguments, commands.leak())
+        self.program().main(arguments)
     }
 
     pub fn report(self) -> Report {
@@ -63,7 +54,6 @@ impl Erased {
         Program {
             name: self.choices.name,
             parameters: Flags::default(),
-            presentation: Presentation::default(),
             build: Box::new(move |flags| Ok(Box::new(self.with_flags(flags)?))),
         }
     }
@@ -120,6 +110,14 @@ impl AnyModel for Erased {
             tell!("note: this search does not use {}", unused.join(" or "));
         }
         report(check, checked, &self.choices, request, settings)
+    }
+
+    fn sampled(&self, settings: &Sampling) -> Result<SampleReport, UsageError> {
+        let check = (self.make)();
+        if check.phases().is_none() {
+            return Err(UsageError(NEEDS_ACTORS.to_owned()));
+        }
+        sample(check, &self.choices, settings)
     }
 
     fn exhibit(&self, _: Option<&MutantSummary>) -> Exhibit {

@@ -8,7 +8,7 @@ use quorate_engine::check::Check;
 use super::choices::Choices;
 use super::collector::Collector;
 use crate::cli::interrupt;
-use crate::cli::plan::named_by;
+use crate::cli::properties::named_by;
 use crate::reports::actors::ActorView;
 use crate::reports::listed::UsageError;
 use crate::reports::samples::{Observation, SampleReport, Sampling};

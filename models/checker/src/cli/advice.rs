@@ -1,21 +1,23 @@
 //! Reports how an inconclusive search was growing, and suggests commands to try.
 
-use std::borrow::Cow;
-
 use clap::{Command, ValueEnum};
 use itertools::Itertools;
 use serde_json::Value;
 
+use super::invocation::Invocation;
 use super::layout::{count, paragraph, print};
-use super::line::CommandLine;
-use super::plan::Planned;
-use crate::families::assumptions::FlagList;
-use crate::families::entry::{Subject, no_flags};
+use super::line::{CommandLine, quoted, short_name};
+use super::options::Options;
+use super::search::Searched;
+use super::verb::Verb;
+use crate::families::built::{Label, Purpose};
+use crate::families::entry::{Entry, find};
 use crate::families::instances::DEFAULT;
+use crate::families::selection::Selection;
 use crate::properties::{End, Progress};
 use crate::reports::report::{PropertyReport, Report, Stop, is_liveness};
 use crate::search::memory_limit::MemoryLimit;
-use crate::search::{Engine, Settings};
+use crate::search::{Engine, Search, Settings};
 
 /// The advice suggests at most this many ways to make the model smaller.
 const BOUNDS_MAX: usize = 2;
@@ -25,22 +27,31 @@ const MORE: usize = 4;
 
 /// A search that left some property undecided.
 pub struct Undecided<'a> {
-    pub line: &'a CommandLine,
-    pub settings: &'a Settings<'a>,
-    pub planned: &'a Planned<'a>,
-    pub report: &'a Report,
-    /// Whether the command checks only this instance.
-    pub is_alone: bool,
-    pub samples: &'a [Progress],
+    line: &'a CommandLine,
+    options: &'a Options,
+    settings: Settings<'static>,
+    entry: &'static dyn Entry,
+    label: &'a Label,
+    report: &'a Report,
+    samples: &'a [Progress],
 }
 
-impl Undecided<'_> {
+impl<'a> Undecided<'a> {
+    pub fn of(invocation: &'a Invocation, searched: &'a Searched) -> Self {
+        let (line, label) = (&invocation.line, &searched.label);
+        Self {
+            line,
+            options: &invocation.options,
+            settings: invocation.options.limits.uninterrupted(),
+            entry: find(line.models, label.model).expect("the program has the model"),
+            label,
+            report: &searched.report,
+            samples: &searched.samples,
+        }
+    }
+
     pub fn print(&self) {
         let report = self.report;
-        let name = match self.is_alone {
-            true => String::new(),
-            false => format!(" of {} {}", report.model, report.instance),
-        };
         if report.is_complete() {
             // The advice below is to raise one of the model's bounds, so skip it if the model has
             // no numeric parameter. The text under each verdict already says what to do.
@@ -50,9 +61,10 @@ impl Undecided<'_> {
                 return;
             }
             return paragraph(&format!(
-                "The search{name} finished, but a bound of the model leaves a property open. \
+                "The search finished, but a bound of the model leaves a property open. \
                  A higher bound may decide it: `{} check {} --help` lists the bounds.",
-                self.line.name, report.model
+                self.line.name,
+                short_name(self.entry)
             ));
         }
         // A refusal has its own reason, which no limit and no size would change.
@@ -60,12 +72,12 @@ impl Undecided<'_> {
             return;
         }
         let growth = growth(report.states.unique, report.seconds, self.samples);
-        paragraph(&format!("\nThe search{name} {growth}"));
+        paragraph(&format!("The search {growth}"));
         let limit = MemoryLimit::of_system(self.settings.memory_max);
         if let Some(limit) = limit.filter(|_| report.stopped == Some(Stop::Search(End::Memory))) {
             paragraph(&format!("This process may use only {limit}."));
         }
-        let walks = Vec::from_iter(self.is_safety_open().then(|| self.walks()));
+        let walks = Vec::from_iter(self.walks());
         let choices = [
             ("Raise the limit", Vec::from_iter(self.with_higher_limit())),
             ("Lower a bound", self.smaller()),
@@ -81,42 +93,36 @@ impl Undecided<'_> {
         (self.report.properties.iter().filter(is_safety)).any(|it| it.holds.is_none())
     }
 
-    fn given(&self) -> FlagList {
-        FlagList::given(self.planned.entry, &self.planned.flags)
-    }
-
-    /// Formats a command line. `flags` are the model's flags, and `own` are the subcommand's flags.
-    fn command(&self, verb: &str, flags: &FlagList, own: &str) -> String {
-        let (entry, instance) = (self.planned.entry, &self.planned.instance);
-        let mut words = vec![verb.to_owned(), entry.name().to_owned()];
-        // With no flags, `check MODEL` can run several instances. In that case the command must
-        // name its instance, even if that instance is `DEFAULT`.
-        if instance != DEFAULT || flags.0.is_empty() && entry.instances().len() > 1 {
-            words.extend(["--instance".to_owned(), instance.clone()]);
+    /// The `check` command for a selection, with the user's engine and properties.
+    fn check(&self, selection: &Selection) -> String {
+        let mut selection = selection.clone();
+        // Without a flag, the command would run all default checks.
+        if !selection.is_specific() && self.entry.instances().len() > 1 {
+            selection = selection.in_instance(DEFAULT);
         }
-        words.extend(flags.words());
-        for name in self
-            .planned
-            .properties
-            .iter()
-            .flatten()
-            .filter(|_| verb == "check")
-        {
-            words.extend(["--property".to_owned(), (*name).to_owned()]);
+        let mut command = self.line.command_for(Verb::Check, &selection);
+        for text in &self.options.properties {
+            command += &format!(" --property {}", quoted(text));
         }
-        let words = words.iter().map(|word| quoted(word)).join(" ");
-        format!("{} {words} {own}", self.line.name)
-            .trim_end()
-            .to_owned()
+        if self.options.only_safety {
+            command += " --safety";
+        }
+        if self.report.engine != Engine::Quorate {
+            command += &format!(" --engine {}", name_of(&self.report.engine));
+            if self.options.confirms_liveness {
+                command += " --confirm-liveness";
+            }
+        } else if self.settings.search != Search::Automatic {
+            command += &format!(" --search {}", name_of(&self.settings.search));
+        }
+        command
     }
 
     /// Returns the `check` command with `flags` added, or `None` if the model rejects them.
     fn changed(&self, flags: &str) -> Option<String> {
-        let (entry, flags) = (self.planned.entry, FlagList::of_text(flags));
-        let flags = self.given().with(&flags);
-        let subject = Subject::Instance(&self.planned.instance);
-        entry.open(subject, &flags.parsed(entry).ok()?).ok()?;
-        Some(self.command("check", &flags, ""))
+        let selection = self.label.selection.with(flags);
+        self.entry.build(&selection, Purpose::Check).ok()?;
+        Some(self.check(&selection))
     }
 
     fn with_higher_limit(&self) -> Option<String> {
@@ -136,25 +142,15 @@ impl Undecided<'_> {
             }
             _ => return None,
         };
-        let search = self.settings.search.to_possible_value()?;
-        let engine = self.settings.engine.to_possible_value()?;
-        let mut kept = match (search.get_name(), engine.get_name()) {
-            ("auto", "quorate") => String::new(),
-            (search, "quorate") => format!(" --search {search}"),
-            (_, engine) => format!(" --engine {engine}"),
-        };
-        if self.settings.confirms_liveness {
-            kept.push_str(" --confirm-liveness");
-        }
-        Some(self.command("check", &self.given(), &(flag + &kept)))
+        Some(format!("{} {flag}", self.check(&self.label.selection)))
     }
 
     /// Suggests commands that check a smaller model. Each command lowers one bound, such as the
     /// number of crashes. Bounds that exceed their default value are suggested first.
     fn smaller(&self) -> Vec<String> {
-        let entry = self.planned.entry;
-        let usual = entry.parameters(Subject::Instance(DEFAULT), &no_flags(entry));
-        let usual = usual.unwrap_or_default();
+        let entry = self.entry;
+        let usual = entry.build(&entry.selection(), Purpose::Check);
+        let usual = usual.map(|it| it.label.parameters).unwrap_or_default();
         let all = self.report.parameters.as_object().into_iter().flatten();
         let numbers = all.filter_map(|(name, value)| Some((name, Value::as_u64(value)?)));
         let is_raised = |name: &str, value| usual[name].as_u64().is_some_and(|it| it < value);
@@ -162,14 +158,13 @@ impl Undecided<'_> {
         // the model's behaviour. A parameter counts as a bound if lowering it changes the text in
         // which the report describes the bounds.
         let is_described = |name: &str, value: u64| {
-            let mut lower = self.report.parameters.clone();
-            lower[name] = (value - 1).into();
-            let presentation = entry.presentation();
-            let describe = |it: &Value| match presentation.largest_bounds {
-                Some(describe) => describe(&[it]),
-                None => (presentation.bounds)(it),
+            let flag = format!("--{} {}", name.replace('_', "-"), value - 1);
+            let built = entry.build(&self.label.selection.with(&flag), Purpose::Check);
+            let describe = |label: &Label| match label.presentation.largest_bounds {
+                Some(describe) => describe(&[&label.parameters]),
+                None => label.bounds.clone(),
             };
-            describe(&lower) != describe(&self.report.parameters)
+            built.is_ok_and(|it| describe(&it.label) != describe(self.label))
         };
         let mut lowered = numbers
             .filter(|(name, value)| *value > 1 || is_raised(name, *value))
@@ -177,7 +172,7 @@ impl Undecided<'_> {
             .sorted_by_key(|(name, value)| (!is_raised(name, *value), std::cmp::Reverse(*value)))
             .map(|(name, value)| format!("--{} {}", name.replace('_', "-"), value - 1))
             .collect_vec();
-        let flags = entry.flags(Command::new(entry.name()));
+        let flags = entry.flags(Purpose::Check, Command::new(entry.name()));
         if flags.get_arguments().any(|it| it.get_id() == "depth") {
             // A depth bound cannot prove liveness, so suggest `--depth` only if a safety property
             // is undecided. A depth bound also disables subsumption, so do not suggest it if the
@@ -193,9 +188,18 @@ impl Undecided<'_> {
         valid.take(BOUNDS_MAX).collect()
     }
 
-    fn walks(&self) -> String {
-        self.command("simulate", &self.given(), "")
+    /// The `simulate` command for this size, if safety is open and the model takes those flags.
+    fn walks(&self) -> Option<String> {
+        let selection = &self.label.selection;
+        let is_useful =
+            self.is_safety_open() && self.entry.build(selection, Purpose::Simulate).is_ok();
+        is_useful.then(|| self.line.command_for(Verb::Simulate, selection))
     }
+}
+
+fn name_of(value: &impl ValueEnum) -> String {
+    let value = value.to_possible_value();
+    value.map_or(String::new(), |it| it.get_name().to_owned())
 }
 
 /// The recent rate of a search, and whether its frontier was growing.
@@ -206,7 +210,11 @@ fn growth(states: usize, seconds: f64, samples: &[Progress]) -> String {
         let rate = count((states as f64 / seconds.max(1e-3)) as usize);
         format!("was still finding {rate} states per second")
     };
-    let Some((halfway, last)) = halfway.zip(last) else {
+    // Some phases of a search have no frontier.
+    let has_trend = |(one, other): &(&Progress, &Progress)| {
+        one.frontier != other.frontier && one.frontier.min(other.frontier) > 0
+    };
+    let Some((halfway, last)) = halfway.zip(last).filter(has_trend) else {
         return format!("{}.", rate(states, seconds));
     };
     let (trend, outlook) = match last.frontier < halfway.frontier {
@@ -222,12 +230,6 @@ fn growth(states: usize, seconds: f64, samples: &[Progress]) -> String {
         count(halfway.frontier),
         count(last.frontier),
     )
-}
-
-/// Quotes a word for a POSIX shell.
-fn quoted(word: &str) -> Cow<'_, str> {
-    // Only a null character is refused, and no shell could pass that on.
-    shlex::try_quote(word).unwrap_or(Cow::Borrowed(word))
 }
 
 #[cfg(test)]
@@ -254,15 +256,12 @@ mod tests {
         assert!(of(900).contains("1,500 states per second"), "{}", of(900));
         assert!(of(900).contains("grew from 500 to 900") && of(900).contains("still ahead"));
         assert!(of(70).contains("shrank from 500 to 70") && of(70).contains("may finish"));
+        for frontier in [0, 500] {
+            assert!(!of(frontier).contains("frontier"), "{}", of(frontier));
+        }
         assert_eq!(
             growth(50, 0.5, &[]),
             "was still finding 100 states per second."
         );
-    }
-
-    #[test]
-    fn a_value_that_a_shell_would_interpret_is_quoted() {
-        assert_eq!(quoted("0:wx/1:+xa"), "0:wx/1:+xa");
-        assert_eq!(quoted("it's $HOME"), r#""it's "'$HOME'"#);
     }
 }

@@ -8,15 +8,15 @@ use clap_complete::Shell;
 
 use super::layout::print;
 use super::line::CommandLine;
-use super::session::Session;
+use super::syntax;
 use crate::families::entry::find;
 use crate::reports::listed::UsageError;
 use crate::reports::report::Outcome;
 
 /// Runs `completions`, whose arguments are `flags`.
-pub fn run(session: &Session<'_>, flags: &ArgMatches) -> Result<Outcome, UsageError> {
+pub fn run(line: &CommandLine, program: &Path, flags: &ArgMatches) -> Result<Outcome, UsageError> {
     let shell = *flags.get_one("shell").expect("it is required");
-    print(script(session.line, &session.syntax, &session.program, shell)?.trim_end());
+    print(script(line, &syntax::program(line), program, shell)?.trim_end());
     Ok(Outcome::AsExpected)
 }
 
@@ -74,8 +74,8 @@ fn with_names(line: &CommandLine, syntax: Command) -> Command {
         };
         let instances = model.instances().into_iter().map(|it| it.instance);
         let mutants = model.mutants().into_iter().map(|it| it.mutant);
-        let command = suggest(command, "instance", instances.collect());
-        suggest(command, "mutant", mutants.collect())
+        let command = suggest(command, "--instance", instances.collect());
+        suggest(command, "--mutant", mutants.collect())
     };
     syntax.mut_subcommands(|command| match command.get_name() {
         "list" | "mutants" => {
@@ -103,7 +103,6 @@ mod tests {
 
     use super::*;
     use crate::cli::line::{AddedCommand, Format};
-    use crate::cli::syntax::{COMPLETIONS, command};
 
     const LINE: CommandLine = CommandLine {
         name: "cargo catalogue",
@@ -114,12 +113,7 @@ mod tests {
     };
 
     fn script_of(program: &Path, shell: Shell) -> Result<String, UsageError> {
-        script(
-            &LINE,
-            &command(&LINE, Vec::new(), Vec::new()),
-            program,
-            shell,
-        )
+        script(&LINE, &syntax::program(&LINE), program, shell)
     }
 
     #[test]
@@ -143,7 +137,7 @@ mod tests {
         struct Own;
         impl AddedCommand for Own {
             fn command(&self) -> Command {
-                Command::new(COMPLETIONS).arg(Arg::new("shell"))
+                Command::new("completions").arg(Arg::new("shell"))
             }
 
             fn run(&self, _: &str, _: &ArgMatches, _: Format) -> Result<Outcome, UsageError> {
@@ -154,7 +148,7 @@ mod tests {
             commands: &[&Own],
             ..LINE
         };
-        let status = line.run(["test", COMPLETIONS, "bash"].map(Into::into));
+        let status = line.run(["test", "completions", "bash"].map(Into::into));
         assert_eq!(status, ExitCode::from(3));
     }
 }

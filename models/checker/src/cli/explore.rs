@@ -1,83 +1,65 @@
-//! The command `explore`.
+//! The command `explore`, which serves a model to the browser.
 
-use clap::ArgMatches;
-
-use super::arguments;
-use super::line::CommandLine;
-use super::plan::matching;
+use super::flags;
+use super::invocation::Invocation;
+use super::properties::matching;
 use crate::explorer::server::{Front, ServerSettings};
 use crate::explorer::{ServeError, Site};
-use crate::families::entry::{Subject, no_flags};
-use crate::families::selection::Selection;
+use crate::families::built::Purpose;
+use crate::reports::address::DEFAULT_ADDRESS;
 use crate::reports::listed::UsageError;
-use crate::reports::opened::Opened;
 use crate::reports::report::Outcome;
-use crate::search::{Engine, Settings};
 use crate::tell;
 
 /// Serves the Explorer until the program is ended.
-pub fn run(
-    line: &CommandLine,
-    matches: &ArgMatches,
-    limits: Settings<'static>,
-) -> Result<Outcome, UsageError> {
-    let alone;
-    let (entry, subject, flags) = match (matches.subcommand(), line.models) {
-        // The user named no model. Open the first model, because the page offers all of them.
-        (None, [first, ..]) => {
-            arguments::refuse_without_model(line, matches)?;
-            alone = no_flags(*first);
-            let instance = arguments::given::<String>(matches, "instance");
-            (
-                *first,
-                Subject::named(instance.map(String::as_str), None),
-                &alone,
-            )
+pub fn run(invocation: &Invocation) -> Result<Outcome, UsageError> {
+    let front = front(invocation)?;
+    // The page of cards offers all models, so any of them can be the first.
+    let entry = invocation.models()?[0];
+    let selection = match invocation.entry {
+        Some(_) => invocation.selection_with_liveness(entry)?,
+        None if invocation.selection.is_specific() || invocation.options.adds_liveness => {
+            let why = "these flags need a model: `list` prints their names";
+            return Err(UsageError(why.to_owned()));
         }
-        _ => arguments::opened(line, matches)?,
+        None => entry.selection(),
     };
-    let parameters = arguments::parameters(matches, entry, subject, flags)?;
-    let opened = entry.open(subject, &parameters)?;
-    note_flags_of_check(&opened, matches)?;
-    let address: &String = matches.get_one("address").expect("it has a default");
+    let built = entry.build(&selection, Purpose::Explore)?;
+    let mut heading = built.label.heading().to_owned();
+    if !built.label.bounds.is_empty() {
+        heading += &format!(": {}", built.label.bounds);
+    }
+    let opened = built.open();
+    let claims = opened.exhibit.claims();
+    let known = Vec::from_iter(claims.iter().map(|it| (it.name, it.title)));
+    for text in &invocation.options.properties {
+        matching(text, &known)?;
+    }
+
+    let address = invocation.value::<String>("address");
     let cannot_serve = |error: ServeError| UsageError(error.to_string());
-    let site = Site::claim(address).map_err(cannot_serve)?;
-    tell!("{}, {subject}; Ctrl-C stops the Explorer", entry.name());
+    let site = Site::claim(address.map_or(DEFAULT_ADDRESS, String::as_str));
+    let site = site.map_err(cannot_serve)?;
+    match front {
+        Front::Cards => tell!("Ctrl-C stops the Explorer"),
+        Front::Model | Front::Stateright => tell!("{heading}; Ctrl-C stops the Explorer"),
+    }
     site.announce().map_err(cannot_serve)?;
     let settings = ServerSettings {
-        front: match matches.subcommand() {
-            _ if arguments::wants_stateright(matches) => Front::Stateright,
-            None => Front::Cards,
-            Some(_) => Front::Model,
-        },
-        limits,
-        allowed_hosts: arguments::allowed_hosts(matches),
-        first: Some(Selection::of_matches(entry, subject, &parameters)),
-        launch: None,
+        front,
+        limits: invocation.options.limits.uninterrupted(),
+        allowed_hosts: flags::values(&invocation.matches, "allow-host"),
+        first: Some(selection),
     };
-    site.serve_with(opened, line.models, settings)
+    site.serve_with(opened, invocation.line.models, settings)
 }
 
-/// Warns about flags that have no effect. `explore` accepts the flags of `check`, but ignores some
-/// of them.
-fn note_flags_of_check(opened: &Opened, matches: &ArgMatches) -> Result<(), UsageError> {
-    let wanted = arguments::properties(matches);
-    let known = opened.exhibit.claims().into_iter();
-    let known: Vec<_> = known.map(|it| (it.name, it.title)).collect();
-    (wanted.iter()).try_for_each(|text| matching(text, &known).map(drop))?;
-    if !wanted.is_empty() {
-        tell!("note: the Explorer lists every property, and can search for each one");
+fn front(invocation: &Invocation) -> Result<Front, UsageError> {
+    let is_set = |name| flags::is_set(&invocation.matches, name);
+    match (is_set("quorate"), is_set("stateright"), invocation.entry) {
+        (true, true, _) => Err(UsageError("choose --quorate or --stateright".to_owned())),
+        (_, false, None) => Ok(Front::Cards),
+        (true, false, Some(_)) => Ok(Front::Model),
+        (false, ..) => Ok(Front::Stateright),
     }
-    if arguments::engine(matches) != Engine::Quorate {
-        tell!("note: the Explorer searches with the default engine");
-    }
-    for flag in ["stop_early", "worst_run"] {
-        if arguments::last_given::<bool>(matches, flag).is_some() {
-            tell!(
-                "note: --{} has no effect on 'explore'",
-                flag.replace('_', "-")
-            );
-        }
-    }
-    Ok(())
 }

@@ -2,15 +2,12 @@
 
 use std::path::PathBuf;
 
-use clap::ArgMatches;
-
-use super::arguments;
-use super::layout::{print, write_file};
-use super::line::CommandLine;
-use super::plan::matching;
+use super::invocation::Invocation;
+use super::layout::{print, require_writable, write_file};
 use super::progress::Watch;
-use super::syntax::EXPORT;
+use super::properties::matching;
 use crate::explorer::itf::CYCLE_DESCRIPTION;
+use crate::families::entry::Entry;
 use crate::properties::Progress;
 use crate::reports::address::RunNumbers;
 use crate::reports::listed::UsageError;
@@ -19,18 +16,14 @@ use crate::reports::report::Outcome;
 use crate::search::Settings;
 use crate::tell;
 
-pub fn run(line: &CommandLine, all: &ArgMatches) -> Result<Outcome, UsageError> {
-    let command = all.subcommand_matches(EXPORT).expect("it is the command");
-    let (entry, subject, flags) = arguments::opened(line, command)?;
-    let opened = entry.open(
-        subject,
-        &arguments::parameters(command, entry, subject, flags)?,
-    )?;
-    let property = arguments::given::<String>(flags, "exported-property");
-    let numbers = match (
-        arguments::given::<RunNumbers>(flags, "exported-run"),
-        property,
-    ) {
+pub fn run(invocation: &Invocation, entry: &dyn Entry) -> Result<Outcome, UsageError> {
+    let opened = entry.open(&invocation.selection_with_liveness(entry)?)?;
+    let file = invocation.value::<PathBuf>("itf");
+    if let Some(file) = file {
+        require_writable(file)?;
+    }
+    let property = invocation.options.properties.last();
+    let numbers = match (invocation.value::<RunNumbers>("run"), property) {
         (Some(_), Some(_)) => {
             let why = "--run needs no search: omit --property";
             return Err(UsageError(why.to_owned()));
@@ -38,10 +31,10 @@ pub fn run(line: &CommandLine, all: &ArgMatches) -> Result<Outcome, UsageError> 
         (Some(numbers), None) => numbers.clone(),
         (None, _) => {
             let wanted = wanted(&opened, property)?;
-            let watch = Watch::start(format!("{}, {subject}", entry.name()));
+            let watch = Watch::start(entry.name().to_owned());
             let settings = Settings {
                 progress: Some(&|progress: &Progress| watch.report(progress)),
-                ..arguments::limits(all)
+                ..invocation.options.limits.uninterrupted()
             };
             let found = counterexample(&opened, &wanted, &settings);
             watch.finish();
@@ -63,7 +56,7 @@ pub fn run(line: &CommandLine, all: &ArgMatches) -> Result<Outcome, UsageError> 
         tell!("note: {cycle}");
     }
     let trace = format!("{trace:#}");
-    match arguments::given::<PathBuf>(flags, "exported-file") {
+    match file {
         None => print(&trace),
         Some(file) => write_file(file, &(trace + "\n"))?,
     }

@@ -1,9 +1,7 @@
 //! Handles Ctrl-C. The searches stop and report, and the program exits within a second.
-//!
-//! This module is public for `quorate-actors`, and may change in any release.
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, MutexGuard};
+use std::sync::{Mutex, MutexGuard, Once};
 use std::time::Duration;
 
 use super::layout::{count, counted};
@@ -44,6 +42,11 @@ pub fn is_set() -> bool {
 
 /// Installs the handler.
 pub fn listen() {
+    static INSTALLED: Once = Once::new();
+    INSTALLED.call_once(install);
+}
+
+fn install() {
     let stop = || {
         FLAG.store(true, Ordering::Relaxed);
         std::thread::sleep(GRACE);

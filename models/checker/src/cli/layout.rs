@@ -113,6 +113,7 @@ pub fn count(number: usize) -> String {
 pub fn counted(number: usize, noun: &str) -> String {
     match (number, noun.strip_suffix('y')) {
         (1, _) => format!("1 {noun}"),
+        _ if noun.ends_with("ch") => format!("{} {noun}es", count(number)),
         (_, Some(stem)) => format!("{} {stem}ies", count(number)),
         (_, None) => format!("{} {noun}s", count(number)),
     }
@@ -208,8 +209,26 @@ impl Display for Table {
 
 /// Writes a file in place, as `cp` does. That is not atomic, but a full disk leaves the old contents.
 pub fn write_file(file: &Path, contents: &str) -> Result<(), UsageError> {
-    overwrite(file, contents.as_bytes())
-        .map_err(|error| UsageError(format!("{} cannot be written: {error}", file.display())))
+    overwrite(file, contents.as_bytes()).map_err(|error| unwritable(file, &error))
+}
+
+/// Fails if `file` cannot be written, so that a long command does not find that out at its end.
+pub fn require_writable(file: &Path) -> Result<(), UsageError> {
+    let tried = match File::options().write(true).create_new(true).open(file) {
+        Ok(_) => std::fs::remove_file(file),
+        // Opening and closing a pipe would end its reader.
+        Err(_) if file.exists() && !file.is_file() && !file.is_dir() => Ok(()),
+        Err(error) if error.kind() == ErrorKind::AlreadyExists => {
+            let mut options = File::options();
+            options.append(true).create(true).open(file).map(drop)
+        }
+        Err(error) => Err(error),
+    };
+    tried.map_err(|error| unwritable(file, &error))
+}
+
+fn unwritable(file: &Path, error: &io::Error) -> UsageError {
+    UsageError(format!("{} cannot be written: {error}", file.display()))
 }
 
 fn overwrite(path: &Path, contents: &[u8]) -> io::Result<()> {

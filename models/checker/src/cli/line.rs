@@ -1,17 +1,21 @@
 //! Describes a checker program: its models and its custom subcommands.
 
+use std::borrow::Cow;
 use std::fmt::{self, Debug};
 
 use clap::{ArgMatches, Command, ValueEnum};
 
-use crate::families::entry::Entry;
+use super::verb::Verb;
+use crate::families::entry::{Entry, find};
+use crate::families::selection::Selection;
 use crate::reports::listed::UsageError;
 use crate::reports::report::Outcome;
 
 /// The output format.
-#[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq, ValueEnum)]
 pub enum Format {
     /// Text and tables.
+    #[default]
     Table,
     /// One JSON object per line.
     Json,
@@ -28,14 +32,14 @@ pub struct CommandLine {
     pub version: &'static str,
     /// The models, in the order in which they are checked.
     pub models: &'static [&'static dyn Entry],
-    /// The program's additional commands. A command named `completions` or `export` replaces
-    /// the checker's command of that name.
+    /// The program's additional commands. One that has the name of a command of the checker, such
+    /// as `export`, replaces it.
     pub commands: &'static [&'static dyn AddedCommand],
 }
 
 /// A command that a program adds to those of the checker.
 pub trait AddedCommand: Sync {
-    /// Defines the command's name and arguments. The global flags are added automatically.
+    /// Defines the command's name and arguments. The flag `--format` is added automatically.
     fn command(&self) -> Command;
 
     /// Runs the command. `program` is the program's [name](CommandLine::name), so that a message
@@ -63,7 +67,64 @@ impl Debug for CommandLine {
 }
 
 impl CommandLine {
-    pub(super) fn adds(&self, name: &str) -> bool {
-        (self.commands.iter()).any(|added| added.command().get_name() == name)
+    /// The added command with this name.
+    pub(super) fn added(&self, name: &str) -> Option<&'static dyn AddedCommand> {
+        let mut all = self.commands.iter().copied();
+        all.find(|added| added.command().get_name() == name)
+    }
+
+    /// The program's model, if it has only one. A command may then omit its name.
+    pub(super) fn only_model(&self) -> Option<&'static dyn Entry> {
+        match self.models {
+            [only] => Some(*only),
+            _ => None,
+        }
+    }
+
+    /// A command for the user to copy, with the program's name and these arguments.
+    pub(super) fn command(&self, arguments: &[String]) -> String {
+        let mut command = self.name.to_owned();
+        for word in arguments {
+            command += &format!(" {}", quoted(word));
+        }
+        command
+    }
+
+    /// The command that applies `verb` to a selection.
+    pub(super) fn command_for(&self, verb: Verb, selection: &Selection) -> String {
+        let mut words = vec![verb.name().to_owned()];
+        if let (None, Ok(entry)) = (self.only_model(), find(self.models, &selection.model)) {
+            words.push(short_name(entry).to_owned());
+        }
+        words.extend(selection.words());
+        self.command(&words)
+    }
+}
+
+/// The name of a model in a printed command.
+pub(super) fn short_name(entry: &dyn Entry) -> &'static str {
+    entry.presentation().alias.unwrap_or(entry.name())
+}
+
+/// Quotes a word for a POSIX shell.
+pub(super) fn quoted(word: &str) -> Cow<'_, str> {
+    // The library would also quote `=` and `,`, which mean nothing within an argument.
+    let rest = word.replace(['=', ','], "-");
+    if shlex::try_quote(&rest).is_ok_and(|quoted| quoted == rest) {
+        return Cow::Borrowed(word);
+    }
+    // Only a null character is refused, and no shell could pass that on.
+    shlex::try_quote(word).unwrap_or(Cow::Borrowed(word))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::quoted;
+
+    #[test]
+    fn a_value_that_a_shell_would_interpret_is_quoted() {
+        assert_eq!(quoted("0:wx/1:+xa"), "0:wx/1:+xa");
+        assert_eq!(quoted("--owners=1,2"), "--owners=1,2");
+        assert_eq!(quoted("it's $HOME"), r#""it's "'$HOME'"#);
     }
 }

@@ -3,11 +3,13 @@
 use console::measure_text_width;
 
 use super::layout::{self, json, paragraph, print, shortened};
-use super::line::CommandLine;
+use super::line::{CommandLine, Format};
+use super::options::Options;
+use super::verb::Verb;
+use crate::families::built::Purpose;
 use crate::families::entry::Entry;
 use crate::families::sections::Sections;
 use crate::reports::listed::InstanceSummary;
-use crate::reports::presentation::Presentation;
 
 /// The maximum width of the name column. A longer name overflows without affecting other rows.
 const NAME_WIDTH_MAX: usize = 18;
@@ -23,7 +25,17 @@ fn items(items: &[(String, &str)]) {
     }
 }
 
-pub fn models(line: &CommandLine) {
+/// Lists the models, or the instances and mutants of one.
+pub fn run(line: &CommandLine, entry: Option<&dyn Entry>, options: &Options) {
+    match (entry, options.format) {
+        (Some(entry), Format::Json) => as_json(entry),
+        (Some(entry), Format::Table) => model(line, entry, options.verbose),
+        (None, Format::Json) => line.models.iter().for_each(|entry| as_json(*entry)),
+        (None, Format::Table) => models(line),
+    }
+}
+
+fn models(line: &CommandLine) {
     let item = |model: &&dyn Entry| (model.name().to_owned(), model.summary());
     print("Models:");
     items(&line.models.iter().map(item).collect::<Vec<_>>());
@@ -33,7 +45,7 @@ pub fn models(line: &CommandLine) {
     ));
 }
 
-fn instances(heading: &str, all: &[InstanceSummary], verbose: Option<&Presentation>) {
+fn instances(heading: &str, all: &[InstanceSummary], verbose: Option<&dyn Entry>) {
     if all.is_empty() {
         return;
     }
@@ -45,11 +57,13 @@ fn instances(heading: &str, all: &[InstanceSummary], verbose: Option<&Presentati
         let star = if listed.by_default { "" } else { "*" };
         (format!("{}{star}", listed.instance), listed.summary)
     });
-    let Some(presentation) = verbose else {
+    let Some(model) = verbose else {
         return items(&named.collect::<Vec<_>>());
     };
     for ((name, summary), listed) in named.zip(all) {
-        let bounds = (presentation.bounds)(&listed.parameters);
+        let selection = model.selection().in_instance(listed.instance);
+        let built = model.build(&selection, Purpose::Check);
+        let bounds = built.map_or_else(|why| why.0, |built| built.label.bounds);
         paragraph(&format!("  {name}: {summary}\n    bounds: {bounds}"));
         if !listed.flags.is_empty() {
             paragraph(&format!("    flags: {}", listed.flags));
@@ -57,11 +71,11 @@ fn instances(heading: &str, all: &[InstanceSummary], verbose: Option<&Presentati
     }
 }
 
-pub fn model(line: &CommandLine, model: &dyn Entry, is_verbose: bool) {
+fn model(line: &CommandLine, model: &dyn Entry, is_verbose: bool) {
     let presentation = model.presentation();
     paragraph(&format!("{}: {}", model.name(), model.summary()));
     let sections = Sections::of(model, model.instances());
-    let verbose = is_verbose.then_some(&presentation);
+    let verbose = is_verbose.then_some(model);
     instances("Headline instances", &sections.headline, verbose);
     match sections.headline.is_empty() {
         true => instances("Instances", &sections.other, verbose),
@@ -74,10 +88,10 @@ pub fn model(line: &CommandLine, model: &dyn Entry, is_verbose: bool) {
     if is_verbose {
         for listed in mutants {
             paragraph(&format!(
-                "  {}: {}\n    in instance {} it violates: {}",
+                "  {}: {}\n    `{} --mutant` shows that it violates: {}",
                 listed.mutant,
                 listed.summary,
-                listed.instance,
+                Verb::of(model.purpose_of_mutant(listed.mutant)).name(),
                 presentation.title(listed.breaks)
             ));
         }
@@ -92,7 +106,7 @@ pub fn model(line: &CommandLine, model: &dyn Entry, is_verbose: bool) {
     ));
 }
 
-pub fn as_json(model: &dyn Entry) {
+fn as_json(model: &dyn Entry) {
     let presentation = model.presentation();
     model.instances().iter().for_each(json);
     for mutant in model.mutants() {

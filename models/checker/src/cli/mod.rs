@@ -3,161 +3,191 @@
 //! The status is 0 if all verdicts are expected, 1 if any verdict is unexpected, 2 after a usage
 //! error, and 3 if a search or a property is left undecided.
 
-// The hidden modules are public for Quorate's other packages.
-#![allow(missing_debug_implementations)]
-
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use clap::ArgMatches;
-
-use crate::families::entry::find;
-use crate::reports::address::RunNumbers;
 use crate::reports::listed::UsageError;
 use crate::reports::report::Outcome;
-use crate::reports::shown::Colours;
 use crate::tell;
 
 mod advice;
-#[doc(hidden)]
-pub mod arguments;
 mod completions;
+mod conclusion;
+mod counterexample;
+mod diagram;
 mod explore;
 mod export;
+mod failure;
+mod flags;
 #[doc(hidden)]
 pub mod interrupt;
+mod invocation;
 #[doc(hidden)]
 pub mod lanes;
-#[doc(hidden)]
-pub mod layout;
+pub(crate) mod layout;
 mod line;
 mod list;
-mod liveness;
 mod model_help;
-#[doc(hidden)]
-pub mod output;
-#[doc(hidden)]
-pub mod plan;
-#[doc(hidden)]
-pub mod printed_runs;
+mod options;
 pub(crate) mod program;
-#[doc(hidden)]
-pub mod progress;
-#[doc(hidden)]
-pub mod sample;
-mod session;
+mod progress;
+pub(crate) mod properties;
+mod report;
+mod sample;
+mod sample_flags;
+mod search;
+mod simulate;
+mod sizes;
 mod summary;
-#[doc(hidden)]
-pub mod syntax;
+mod syntax;
+mod tables;
+mod tally;
 #[cfg(test)]
 mod tests;
+mod verb;
 mod verdict;
 mod violations;
-mod walked;
+mod walks;
+mod words;
 
-#[doc(inline)]
+use invocation::Invocation;
 pub use layout::{Table, json, paragraph, print};
 pub use line::{AddedCommand, CommandLine, Format};
-pub(crate) use output::failure;
-use plan::Plan;
-use session::Session;
+use verb::Verb;
+use words::Named;
+#[doc(hidden)]
+pub use {counterexample::evidence, layout::write_file, tables::print_tables};
 
 const WRONG_USAGE: u8 = 2;
+
+/// Why a command has no outcome.
+enum Refusal {
+    Usage(UsageError),
+    /// Clap reports a request for help as an error too.
+    Syntax(clap::Error),
+}
+
+impl From<UsageError> for Refusal {
+    fn from(error: UsageError) -> Self {
+        Self::Usage(error)
+    }
+}
+
+impl From<clap::Error> for Refusal {
+    fn from(error: clap::Error) -> Self {
+        Self::Syntax(syntax::with_better_tip(error))
+    }
+}
 
 impl CommandLine {
     /// Runs the command line. The first argument is the program's name.
     pub fn run(&self, arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
-        exit_code(self.outcome(arguments.into_iter().collect()))
-    }
-
-    fn outcome(&self, arguments: Vec<OsString>) -> Result<Outcome, UsageError> {
-        let syntax = syntax::command(self);
-        let session = Session::parse(self, syntax, arguments);
-        arguments::refuse_misplaced(&session.syntax, &session.matches)?;
-        dispatch(&session)
-    }
-}
-
-/// Prints a usage error, if there is one. Lost output counts as such an error.
-#[doc(hidden)]
-pub fn exit_code(outcome: Result<Outcome, UsageError>) -> ExitCode {
-    match outcome.and_then(|outcome| layout::check_output().map(|()| outcome)) {
-        Ok(outcome) => ExitCode::from(outcome.exit_code()),
-        Err(error) => {
-            tell!("error: {error}");
-            ExitCode::from(WRONG_USAGE)
+        match self.outcome(arguments.into_iter().collect()) {
+            Ok(outcome) => ExitCode::from(outcome.exit_code()),
+            Err(Refusal::Usage(error)) => {
+                tell!("error: {error}");
+                ExitCode::from(WRONG_USAGE)
+            }
+            Err(Refusal::Syntax(error)) => {
+                let is_lost = (error.print()).is_err_and(|it| it.kind() != ErrorKind::BrokenPipe);
+                if is_lost || error.use_stderr() {
+                    ExitCode::from(WRONG_USAGE)
+                } else {
+                    ExitCode::SUCCESS
+                }
+            }
         }
     }
+
+    fn outcome(&self, arguments: Vec<OsString>) -> Result<Outcome, Refusal> {
+        let mut arguments = arguments.into_iter();
+        let program = PathBuf::from(arguments.next().unwrap_or_default());
+        let mut words = Vec::from_iter(arguments);
+        let outcome = match words::take_command(self, &mut words) {
+            Named::Verb(verb) => {
+                let entry = words::take_model(self, verb, &mut words)?;
+                dispatch(&Invocation::parse(self, verb, entry, words)?, &program)?
+            }
+            Named::Added(added) => {
+                let parser = syntax::of_added(added).no_binary_name(true);
+                let usage = format!("{} {}", self.name, parser.get_name());
+                let matches = parser.bin_name(usage).try_get_matches_from(words)?;
+                let format = flags::value(&matches, "format").copied();
+                added.run(self.name, &matches, format.unwrap_or_default())?
+            }
+            Named::Program => {
+                let parser = syntax::program(self).no_binary_name(true);
+                let error = parser.try_get_matches_from(words).err();
+                return Err(error.expect("the words name no command").into());
+            }
+        };
+        // Lost output counts as a usage error.
+        layout::check_output()?;
+        Ok(outcome)
+    }
 }
 
-/// Runs the command that the user has given.
-fn dispatch(session: &Session<'_>) -> Result<Outcome, UsageError> {
-    let (line, matches, format) = (session.line, &session.matches, session.format);
-    if let None | Some("check" | "mutants" | "simulate") = matches.subcommand_name() {
+fn dispatch(invocation: &Invocation, program: &Path) -> Result<Outcome, UsageError> {
+    invocation.note_unused_flags();
+    let (line, options) = (&invocation.line, &invocation.options);
+    if matches!(invocation.verb, Verb::Check | Verb::Mutants) {
+        options.refuse_conflicts()?;
+    }
+    if matches!(
+        invocation.verb,
+        Verb::Check | Verb::Mutants | Verb::Simulate
+    ) {
+        options
+            .svg
+            .as_deref()
+            .map(layout::require_writable)
+            .transpose()?;
         interrupt::listen();
     }
-    match matches.subcommand() {
-        None | Some(("check", _)) => {
-            let check = matches.subcommand_matches("check");
-            let mut plan = Plan::of_check(line, check, &session.settings)?;
-            if arguments::is_deep(matches) {
-                plan.deepen()?;
-            }
-            session.check(&plan)
-        }
-        Some(("list", list)) => {
-            let model = list.get_one::<String>("model");
-            let model = model.map(|name| find(line.models, name)).transpose()?;
-            match (model, format) {
-                (Some(model), Format::Json) => list::as_json(model),
-                (Some(model), Format::Table) => list::model(line, model, list.get_flag("verbose")),
-                (None, Format::Json) => line.models.iter().for_each(|model| list::as_json(*model)),
-                (None, Format::Table) => list::models(line),
-            }
+    match (invocation.verb, invocation.entry) {
+        (Verb::Check, _) => check(invocation),
+        (Verb::List, entry) => {
+            invocation.models()?;
+            list::run(line, entry, options);
             Ok(Outcome::AsExpected)
         }
-        Some(("mutants", flags)) => session.check_mutants(flags),
-        Some(("simulate", simulate)) => {
-            let (entry, subject, flags) = arguments::opened(line, simulate)?;
-            let (walks, first_seed) = arguments::walks(flags)?;
-            session.simulate(entry, subject, flags, walks, first_seed)
-        }
-        Some(("explore", flags)) => explore::run(line, flags, arguments::limits(matches)),
-        Some(("draw", matches)) => draw(line, matches).map(|()| Outcome::AsExpected),
-        Some((syntax::EXPORT, _)) if !line.adds(syntax::EXPORT) => export::run(line, matches),
-        Some((syntax::COMPLETIONS, flags)) if !line.adds(syntax::COMPLETIONS) => {
-            completions::run(session, flags)
-        }
-        Some((name, matches)) => {
-            let mut added = line.commands.iter();
-            let command = added.find(|command| command.command().get_name() == name);
-            let command = command.expect("the parser knows the command");
-            command.run(line.name, matches, format)
-        }
+        (Verb::Mutants, _) => summary::mutants::run(invocation),
+        (Verb::Explore, _) => explore::run(invocation),
+        (Verb::Completions, _) => completions::run(line, program, &invocation.matches),
+        (Verb::Simulate, Some(entry)) => simulate::run(invocation, entry),
+        (Verb::Sample, Some(entry)) => sample::run(invocation, entry),
+        (Verb::Draw, Some(entry)) => diagram::draw(invocation, entry),
+        (Verb::Export, Some(entry)) => export::run(invocation, entry),
+        (_, None) => unreachable!("the parser demands a model"),
     }
 }
 
-/// Writes a sequence diagram of a run to a file or to standard output.
-fn draw(line: &CommandLine, matches: &ArgMatches) -> Result<(), UsageError> {
-    let (entry, subject, flags) = arguments::opened(line, matches)?;
-    let run: &RunNumbers = flags.get_one("run").expect("it is required");
-    let width: u16 = *flags.get_one("width").expect("has a default");
-    let colours = match flags.get_flag("light") {
-        true => Colours::Light,
-        false => Colours::Dark,
+/// Runs the default checks, unless a flag selects a size or a search.
+fn check(invocation: &Invocation) -> Result<Outcome, UsageError> {
+    let (selection, options) = (&invocation.selection, &invocation.options);
+    let is_selective = match invocation.entry {
+        Some(_) => selection.is_specific(),
+        None => selection.instance.is_some() || selection.mutant.is_some(),
     };
-    let parameters = arguments::parameters(matches, entry, subject, flags)?;
-    let diagram = entry
-        .open(subject, &parameters)?
-        .exhibit
-        .diagram(run, width, colours);
-    let diagram = diagram.map_err(|error| UsageError(error.to_string()))?;
-    let diagram =
-        diagram.ok_or_else(|| UsageError("this model has no sequence diagram".to_owned()))?;
-    match flags.get_one::<PathBuf>("svg") {
-        None => print(&diagram),
-        Some(file) => layout::write_file(file, &(diagram + "\n"))?,
+    if is_selective || options.needs_reports() {
+        if options.is_deep || options.lists {
+            let flag = if options.is_deep { "--deep" } else { "--list" };
+            return Err(UsageError(format!(
+                "{flag} applies to the default checks: omit the flags that select a size, \
+                 properties or a search"
+            )));
+        }
+        return sizes::run(invocation);
     }
-    Ok(())
+    let Some(entry) = invocation.entry else {
+        return summary::all_models::run(invocation);
+    };
+    let checks = entry.checks()?;
+    // The report of a model's only check needs no summary.
+    if checks.is_single() && !options.lists && !options.is_deep {
+        return sizes::run(invocation);
+    }
+    summary::one_model::run(invocation, entry, &checks)
 }

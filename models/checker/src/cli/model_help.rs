@@ -5,6 +5,7 @@ use clap::Command;
 use itertools::Itertools;
 
 use super::layout::wrap;
+use crate::families::built::Purpose;
 use crate::families::entry::Entry;
 
 /// Clap's default help template, except that `{before-help}` is moved below the usage line.
@@ -12,13 +13,13 @@ const TEMPLATE: &str = "{about-with-newline}\n{usage-heading} {usage}\n\n{before
 const WIDTH: usize = 80;
 
 /// Builds the subcommand that selects the model `entry`. Each model parameter becomes a flag.
-pub fn with_parameters(entry: &dyn Entry) -> Command {
+pub fn with_parameters(entry: &dyn Entry, purpose: Purpose) -> Command {
     let (name, presentation) = (entry.name(), entry.presentation());
     let ungrouped = match presentation.parameter_groups.is_empty() {
-        true => "Parameters (these override the instance's)",
+        true => "Parameters",
         false => "Other parameters",
     };
-    let command = entry.flags(Command::new(name).next_help_heading(ungrouped));
+    let command = entry.flags(purpose, Command::new(name).next_help_heading(ungrouped));
     let mut command = command.next_help_heading(None);
     if !presentation.parameter_groups.is_empty() {
         let flags = command.get_arguments();

@@ -6,21 +6,21 @@ use std::fmt::{self, Debug};
 use std::path::Path;
 use std::process::ExitCode;
 
-use clap::{ArgMatches, Args, Command};
+use clap::{Args, Command};
 use serde::Serialize;
 
-use super::failure;
-use super::line::{AddedCommand, CommandLine};
+use super::failure::failure;
+use super::line::CommandLine;
+use crate::families::built::{Built, Label, Purpose};
 use crate::families::check::AnyModel;
-use crate::families::entry::{Entry, Subject};
+use crate::families::entry::Entry;
 use crate::families::instances::{
-    DEFAULT, Instance, instance, json, named, parameter_flags, with_flags,
+    DEFAULT, Instance, instance, json, name_with_changes, parameter_flags, with_flags,
 };
-use crate::reports::listed::About;
-use crate::reports::listed::{InstanceSummary, MutantSummary, Named, UsageError};
-use crate::reports::opened::Opened;
+use crate::families::selection::Selection;
+use crate::reports::listed::{InstanceSummary, UsageError};
 use crate::reports::presentation::Presentation;
-use crate::reports::report::{MutantReport, Report};
+use crate::reports::report::Report;
 use crate::search::{Engine, Search, Settings};
 
 const SUMMARY: &str = "check every reachable state";
@@ -42,32 +42,26 @@ pub struct Program<P> {
     pub name: Option<&'static str>,
     /// The parameters that apply if no flag is given.
     pub parameters: P,
-    /// The titles of the properties and the description of the bounds, for reports.
-    pub presentation: Presentation,
     /// Makes the model.
     pub build: Build<P>,
 }
 
 impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
-    pub(crate) fn main_with_commands(
-        mut self,
-        mut arguments: Vec<OsString>,
-        commands: &'static [&'static dyn AddedCommand],
-    ) -> ExitCode {
+    /// Runs the command line with these arguments. The first one is the program's name.
+    pub fn main(mut self, arguments: Vec<OsString>) -> ExitCode {
         let command = arguments.first().map(|first| first.to_string_lossy());
         let command: &'static str = command.unwrap_or_default().into_owned().leak();
         let file = Path::new(command)
             .file_stem()
             .and_then(|stem| stem.to_str());
         let name = *self.name.get_or_insert(file.unwrap_or("model"));
-        insert_model_name(&mut arguments, name);
         let entry: &'static dyn Entry = Box::leak(Box::new(self));
         let line = CommandLine {
             name: command,
             about: format!("Model checker for {name}").leak(),
             version: env!("CARGO_PKG_VERSION"),
             models: vec![entry].leak(),
-            commands,
+            commands: &[],
         };
         line.run(arguments)
     }
@@ -88,7 +82,7 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
             Ok(model) => model,
             Err(why) => panic!("{why}"),
         };
-        let named = named(self.name(), &self.instance(), &self.parameters);
+        let named = (self.name(), DEFAULT.to_owned(), json(&self.parameters));
         let settings = Settings {
             engine: confirmed.map_or(Engine::Quorate, |_| Engine::Stateright),
             search: Search::Automatic,
@@ -120,24 +114,6 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
     fn instance(&self) -> Instance<P> {
         Instance::new(DEFAULT, SUMMARY, self.parameters.clone())
     }
-
-    fn model(
-        &self,
-        name: &str,
-        flags: &ArgMatches,
-    ) -> Result<(Named, Box<dyn AnyModel>), UsageError> {
-        let instance = instance(self.name(), name, vec![self.instance()])?;
-        let parameters = with_flags(self.parameters.clone(), flags)?;
-        let model = (self.build)(&parameters).map_err(UsageError)?;
-        Ok((named(self.name(), &instance, &parameters), model))
-    }
-
-    fn no_mutant(&self, name: &str) -> UsageError {
-        UsageError(format!(
-            "there is no mutant '{name}': {} has none",
-            self.name()
-        ))
-    }
 }
 
 #[track_caller]
@@ -146,20 +122,6 @@ fn passed(report: Report) -> Report {
         panic!("{failure}");
     }
     report
-}
-
-/// Lets the user omit the model's name. If the subcommand expects that name and it is missing, this
-/// function inserts `name`.
-fn insert_model_name(arguments: &mut Vec<OsString>, name: &str) {
-    let commands = ["check", "simulate", "explore", "draw", "list", "export"];
-    let is_command = |argument: &OsString| commands.iter().any(|command| argument == command);
-    let Some(command) = arguments.iter().skip(1).position(is_command) else {
-        return;
-    };
-    let after = command + 2;
-    if arguments.get(after).is_none_or(|next| next != name) {
-        arguments.insert(after, name.into());
-    }
 }
 
 impl<P: Args + Clone + Serialize + Sync + 'static> Entry for Program<P> {
@@ -172,59 +134,42 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Entry for Program<P> {
     }
 
     fn presentation(&self) -> Presentation {
-        self.presentation.clone()
+        Presentation::default()
     }
 
     fn instances(&self) -> Vec<InstanceSummary> {
         vec![self.instance().summary(self.name())]
     }
 
-    fn flags(&self, command: Command) -> Command {
-        parameter_flags::<P>(command)
+    /// The parameters shape only a search.
+    fn flags(&self, purpose: Purpose, command: Command) -> Command {
+        match purpose {
+            Purpose::Sample => command,
+            _ => parameter_flags::<P>(command),
+        }
     }
 
-    fn check(
-        &self,
-        instance: &str,
-        flags: &ArgMatches,
-        settings: &Settings<'_>,
-    ) -> Result<Report, UsageError> {
-        let (named, model) = self.model(instance, flags)?;
-        let mut report = model.check_instance(named, settings);
-        report.present(&self.presentation);
-        Ok(report)
-    }
-
-    fn check_mutant_in(
-        &self,
-        mutant: &MutantSummary,
-        _: &str,
-        _: &Settings<'_>,
-    ) -> Result<MutantReport, UsageError> {
-        Err(self.no_mutant(mutant.mutant))
-    }
-
-    fn check_mutant(&self, name: &str, _: &Settings<'_>) -> Result<MutantReport, UsageError> {
-        Err(self.no_mutant(name))
-    }
-
-    fn parameters(&self, _: Subject<'_>, flags: &ArgMatches) -> Option<serde_json::Value> {
-        Some(json(&with_flags(self.parameters.clone(), flags).ok()?))
-    }
-
-    fn open(&self, subject: Subject<'_>, flags: &ArgMatches) -> Result<Opened, UsageError> {
-        let ((model, instance, _), built) = match subject {
-            Subject::Instance(name) => self.model(name, flags)?,
-            Subject::Mutant { name, .. } => return Err(self.no_mutant(name)),
+    fn build(&self, selection: &Selection, _: Purpose) -> Result<Built, UsageError> {
+        if let Some(name) = &selection.mutant {
+            let why = format!("there is no mutant '{name}': {} has none", self.name());
+            return Err(UsageError(why));
+        }
+        let name = selection.instance.as_deref().unwrap_or(DEFAULT);
+        let instance = instance(self.name(), name, vec![self.instance()])?;
+        let parameters = with_flags(self.parameters.clone(), &selection.flags)?;
+        let mut label = Label {
+            model: self.name(),
+            selection: selection.clone(),
+            instance: name_with_changes(&instance, &parameters),
+            parameters: json(&parameters),
+            ..Label::default()
         };
-        let about = About {
-            model,
-            instance,
-            summary: SUMMARY,
-            mutant: None,
-        };
-        let exhibit = built.exhibit(None).presented(self.presentation.clone());
-        Ok(Opened { about, exhibit })
+        label.selection.instance = None;
+        if !selection.flags.is_empty() {
+            label.bounds = (Presentation::default().bounds)(&label.parameters);
+        }
+        let check = (self.build)(&parameters).map_err(UsageError)?;
+        Ok(Built { check, label })
     }
 }
 
@@ -233,29 +178,5 @@ impl<P> Debug for Program<P> {
         f.debug_struct("Program")
             .field("name", &self.name)
             .finish_non_exhaustive()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_name_of_the_only_model_may_be_given_or_omitted() {
-        let completed = |line: &str| {
-            let mut arguments: Vec<OsString> = line.split(' ').map(OsString::from).collect();
-            insert_model_name(&mut arguments, "lock");
-            arguments.join(" ".as_ref())
-        };
-        assert_eq!(completed("check"), "check");
-        assert_eq!(completed("p check lock -v"), "p check lock -v");
-        assert_eq!(
-            completed("p check --property lock"),
-            "p check lock --property lock"
-        );
-        assert_eq!(
-            completed("p --threads 1 simulate"),
-            "p --threads 1 simulate lock"
-        );
     }
 }

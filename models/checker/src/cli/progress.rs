@@ -22,13 +22,6 @@ pub fn print_between(print: impl FnOnce()) {
     BARS.suspend(print);
 }
 
-/// Writes `line` to standard error. Does nothing on a terminal, which shows progress bars instead.
-pub fn log(line: &str) {
-    if !std::io::stderr().is_terminal() {
-        tell!("{line}");
-    }
-}
-
 /// Shows the progress of one search on standard error.
 #[derive(Debug)]
 pub struct Watch {

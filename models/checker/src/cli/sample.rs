@@ -1,48 +1,36 @@
 //! The command `sample`, which simulates random runs in which messages have delays.
-//!
-//! This module is public for `quorate-actors`, and may change in any release.
 
-use std::path::PathBuf;
+use std::num::NonZeroU16;
 use std::time::Duration;
 
+use clap::FromArgMatches;
 use clap::parser::ValueSource;
-use clap::{ArgMatches, Args, Command, FromArgMatches};
 use itertools::Itertools;
 
-use super::layout::{count, counted, write_file};
-use super::{AddedCommand, Format, Table, interrupt, json, paragraph, print};
-use crate::explorer::{About, DEFAULT_ADDRESS, Opened, Site};
+use super::conclusion::MISSED;
+use super::counterexample::{self, Form};
+use super::interrupt;
+use super::invocation::Invocation;
+use super::layout::{Table, json, paragraph, print};
+use super::layout::{count, counted, require_writable, write_file};
+use super::line::Format;
+use super::options;
+use super::report::print_heading;
+use super::sample_flags::SampleFlags;
+use crate::explorer::{About, Opened, Site};
+use crate::families::built::{Built, Label, Purpose};
+use crate::families::entry::Entry;
 use crate::reports::listed::UsageError;
 use crate::reports::report::Outcome;
-use crate::reports::samples::{Distribution, SampleReport, Sampling};
+use crate::reports::samples::{Distribution, SampleReport};
 use crate::reports::times::milliseconds;
 use crate::search::Settings;
 use crate::search::panics::with_place;
 
-/// The flags of `sample`.
-#[derive(Args, Debug)]
-pub struct SampleFlags {
-    /// The runs to take.
-    #[command(flatten)]
-    pub sampling: Sampling,
-    /// Print the slowest or a stuck run of each liveness property
-    #[arg(long, global = true)]
-    worst_run: bool,
-    /// Write a plot of the distributions to this SVG file
-    #[arg(long, global = true, value_name = "FILE")]
-    plot: Option<PathBuf>,
-    /// Open the slowest runs and the violations in Stateright's Explorer
-    #[arg(long, global = true)]
-    explore: bool,
-    /// The Explorer's address; port 0 takes a free one
-    #[arg(long, global = true, value_name = "HOST:PORT", default_value = DEFAULT_ADDRESS)]
-    address: String,
-}
-
 /// Formats the time that a run took to reach a liveness goal, in whole milliseconds. A time below
 /// a millisecond keeps three significant digits. `None` means that the run did not reach the goal,
 /// and is formatted as "stuck".
-pub fn rounded(time: Option<Duration>) -> String {
+fn rounded(time: Option<Duration>) -> String {
     let Some(time) = time else {
         return "stuck".to_owned();
     };
@@ -175,10 +163,8 @@ pub fn print_sample(report: &SampleReport, has_runs: bool) {
                 "\nThe counterexample to “{}” (seed {seed}):",
                 it.property
             ));
-            run.narrated()
-                .iter()
-                .chain(&it.reason)
-                .for_each(|line| paragraph(line));
+            let lines = counterexample::narration(run, &it.reason, Form::Effects);
+            lines.iter().for_each(|line| paragraph(line));
         }
     }
     report
@@ -192,85 +178,83 @@ pub fn print_sample(report: &SampleReport, has_runs: bool) {
         .for_each(|it| paragraph(&format!("The sampling stopped {it}.")));
 }
 
-impl SampleFlags {
-    /// Notes whether the user gave `--percent`, which its default value hides.
-    #[must_use]
-    pub fn given_in(mut self, matches: &ArgMatches) -> Self {
-        self.sampling.has_percent_flag =
-            matches.value_source("percent") == Some(ValueSource::CommandLine);
-        self
-    }
-
-    /// Calls `sample`, and then prints, plots or serves the report according to the flags.
-    ///
-    /// # Errors
-    ///
-    /// If a setting is invalid, the plot cannot be written, or the server cannot use its address.
-    pub fn run(
-        &self,
-        format: Format,
-        sample: &dyn Fn(&Sampling) -> Result<SampleReport, UsageError>,
-    ) -> Result<Outcome, UsageError> {
-        let site = self
-            .explore
-            .then(|| Site::claim(&self.address))
-            .transpose()
-            .map_err(|it| UsageError(it.to_string()))?;
-        if site.is_none() {
-            interrupt::listen();
-        }
-        let report = sample(&self.sampling)?;
-        match format {
-            Format::Json => json(&report),
-            Format::Table => {
-                print_sample(&report, self.worst_run);
-                paragraph(match report.outcome() {
-                    Outcome::AsExpected => {
-                        "Nothing unexpected was sampled. That is evidence, and no proof."
-                    }
-                    Outcome::NotAsExpected => "FAILED: --worst-run and --explore show the runs.",
-                    Outcome::NotExhausted => {
-                        "UNDECIDED: see --worst-run, or raise --runs, --horizon-ms or --time."
-                    }
-                });
-            }
-        }
-        if let Some(file) = &self.plot {
-            write_file(file, &report.plot())?;
-        }
-        let Some(site) = site else {
-            return Ok(report.outcome());
-        };
-        site.announce().map_err(|it| UsageError(it.to_string()))?;
-        let about = About {
-            model: "sampled runs",
-            instance: report.method(),
-            ..About::default()
-        };
-        site.serve_stateright(
-            Opened {
-                about,
-                exhibit: report.recording.exhibit(),
-            },
-            Settings::default(),
-        )
-    }
+/// The settings of `sample`, which a mutant may have defaults for.
+pub fn flags(invocation: &Invocation, entry: &dyn Entry) -> Result<SampleFlags, UsageError> {
+    let matches = &invocation.matches;
+    let mut flags = SampleFlags::from_arg_matches(matches)?;
+    flags.sampling.has_percent_flag =
+        matches.value_source("percent") == Some(ValueSource::CommandLine);
+    let threads = u16::try_from(options::threads(flags.sampling.threads));
+    flags.sampling.threads = threads.ok().and_then(NonZeroU16::new);
+    entry.prepare_sample(&invocation.selection, &mut flags.sampling, matches);
+    Ok(flags)
 }
 
-pub(crate) struct SampleCommand<F>(pub F);
+/// The line of JSON for `report`.
+pub fn json_of(label: &Label, report: &SampleReport) -> serde_json::Value {
+    let mut line = serde_json::json!(report);
+    line["model"] = label.model.into();
+    line["parameters"] = label.parameters.clone();
+    line
+}
 
-impl<F: Fn(&Sampling) -> Result<SampleReport, UsageError> + Sync> AddedCommand
-    for SampleCommand<F>
-{
-    fn command(&self) -> Command {
-        SampleFlags::augment_args(Command::new("sample"))
-            .about("Sample timed runs in which messages have delays")
+/// Samples the selected model, and then prints, plots or serves the report.
+pub fn run(invocation: &Invocation, entry: &dyn Entry) -> Result<Outcome, UsageError> {
+    let (flags, format) = (flags(invocation, entry)?, invocation.options.format);
+    let Built { check, label } = entry.build(&invocation.selection, Purpose::Sample)?;
+    if let Some(file) = &flags.plot {
+        require_writable(file)?;
     }
-
-    fn run(&self, _: &str, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
-        SampleFlags::from_arg_matches(matches)
-            .map_err(|it| UsageError(it.to_string()))?
-            .given_in(matches)
-            .run(format, &self.0)
+    let site = flags
+        .explore
+        .then(|| Site::claim(&flags.address))
+        .transpose();
+    let site = site.map_err(|it| UsageError(it.to_string()))?;
+    if site.is_none() {
+        interrupt::listen();
     }
+    if format == Format::Table {
+        print_heading(&label, &label.bounds);
+    }
+    let report = check.sampled(&flags.sampling)?;
+    let is_missed = label.mutant.is_some() && report.outcome() == Outcome::AsExpected;
+    match format {
+        Format::Json => json(&json_of(&label, &report)),
+        Format::Table => {
+            print_sample(&report, flags.worst_run);
+            paragraph(match report.outcome() {
+                Outcome::AsExpected if is_missed => MISSED,
+                Outcome::AsExpected => {
+                    "Nothing unexpected was sampled. That is evidence, and no proof."
+                }
+                Outcome::NotAsExpected => "FAILED: --worst-run and --explore show the runs.",
+                Outcome::NotExhausted => {
+                    "UNDECIDED: see --worst-run, or raise --runs, --horizon-ms or --time."
+                }
+            });
+        }
+    }
+    if let Some(file) = &flags.plot {
+        write_file(file, &report.plot())?;
+    }
+    let Some(site) = site else {
+        return Ok(if is_missed {
+            Outcome::NotExhausted
+        } else {
+            report.outcome()
+        });
+    };
+    site.announce().map_err(|it| UsageError(it.to_string()))?;
+    let about = About {
+        model: "sampled runs",
+        instance: report.method(),
+        ..About::default()
+    };
+    site.serve_stateright(
+        Opened {
+            about,
+            exhibit: report.recording.exhibit(),
+        },
+        Settings::default(),
+    )
 }

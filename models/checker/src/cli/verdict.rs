@@ -1,86 +1,77 @@
-//! Formats a property's kind and verdict for display.
+//! The words of a verdict.
 
-use console::{Style, StyledObject};
+use console::{StyledObject, style};
 
+use super::layout::{count, counted};
 use crate::properties::SAME_STEPS;
-use crate::reports::report::{PropertyReport, Report};
+use crate::reports::report::{Outcome, PropertyReport, Report};
 
-pub(crate) const NOTHING_CHECKED: &str =
+pub const NOTHING_CHECKED: &str =
     "No property was checked. Add one to the model; a wrapper must forward `Model::properties`.";
 
 pub fn kind(property: &PropertyReport) -> &'static str {
     match property.kind {
         _ if property.name == SAME_STEPS => "reduction",
         "always" | "every step" => "safety",
-        "sometimes" | "some step" => "reachability",
+        "sometimes" | "some step" => "witness",
         "reduction" => "reduction",
         _ => "liveness",
     }
 }
 
-/// Orders properties by kind, with safety and liveness first.
-pub fn rank(property: &PropertyReport) -> u8 {
-    match kind(property) {
-        "safety" => 0,
-        "liveness" => 1,
-        "reachability" => 2,
-        _ => 3,
+/// The mark of a verdict, and the word that qualifies it, if any.
+pub fn verdict(property: &PropertyReport) -> (StyledObject<char>, Option<&'static str>) {
+    let is_expected = property.outcome() == Outcome::AsExpected;
+    match property.holds {
+        None => (style('?').yellow(), Some("undecided")),
+        Some(true) if is_expected => (style('✓').green(), None),
+        Some(true) if property.vacuous => (style('?').red(), Some("vacuous")),
+        Some(true) => (style('✓').red(), Some("a violation was expected")),
+        Some(false) if is_expected => (style('✗'), Some("expected")),
+        Some(false) if kind(property) == "witness" => (style('✗').red(), Some("unreachable")),
+        Some(false) => (style('✗').red(), Some("violated")),
     }
 }
 
-/// The verdict to display.
-#[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
-pub enum Shown {
-    Holds,
-    HoldsUnexpectedly,
-    Violated,
-    ViolatedAsExpected,
-    Undecided,
-    Vacuous,
+/// The lines that explain a verdict without a counterexample.
+pub fn explanation(property: &PropertyReport) -> Vec<String> {
+    // The reason of a witness says only where the search has looked for it.
+    let is_explained = !property.reason.is_empty() && property.kind != "sometimes";
+    let sentence = match (property.holds, property.vacuous, property.kind) {
+        _ if is_explained => None,
+        (None, ..) => None,
+        (Some(true), ..) if property.outcome() == Outcome::AsExpected => None,
+        (Some(true), true, "always") => Some("The model has no initial state."),
+        (Some(true), true, "every step") => Some("The model takes no step."),
+        (Some(true), true, _) => Some("The property is vacuously true: its trigger never occurs."),
+        (Some(true), false, "sometimes" | "some step") => Some("This event should be unreachable."),
+        (Some(true), false, _) => Some("A violation was expected, but there is none."),
+        _ if !property.expected => Some("No run reaches this event."),
+        _ => Some("This event is unreachable. The size is too small, or the protocol has a bug."),
+    };
+    let lines = sentence.map(str::to_owned).into_iter();
+    lines.chain(property.reason.iter().cloned()).collect()
 }
 
-impl Shown {
-    /// Chooses the verdict to display. If the search is incomplete, "holds" becomes "undecided".
-    /// Reachability properties are exempt, because one example proves them.
-    pub fn of(report: &Report, property: &PropertyReport) -> Self {
-        match (property.holds, property.expected) {
-            (Some(false), true) => Self::Violated,
-            (Some(false), false) => Self::ViolatedAsExpected,
-            (None, _) => Self::Undecided,
-            (Some(true), _) if !report.is_complete() && kind(property) != "reachability" => {
-                Self::Undecided
-            }
-            (Some(true), _) if property.is_worthless() => Self::Vacuous,
-            (Some(true), true) => Self::Holds,
-            (Some(true), false) => Self::HoldsUnexpectedly,
-        }
+/// The number of states, the time and, if the search stopped early, the reason.
+pub fn search_line(report: &Report, is_verbose: bool) -> String {
+    let mut line = counted(report.states.unique, "state");
+    if report.is_merged {
+        line += " (merged if only their messages differ)";
+    } else if let Some(tuples) = report.tuples.filter(|_| is_verbose) {
+        line += &format!(
+            " ({} distinct apart from their messages in flight)",
+            count(tuples)
+        );
     }
-
-    pub fn words(self) -> StyledObject<&'static str> {
-        self.style().apply_to(match self {
-            Self::Holds => "holds",
-            Self::HoldsUnexpectedly => "holds (unexpected)",
-            Self::Violated => "violated",
-            Self::ViolatedAsExpected => "violated (expected)",
-            Self::Undecided => "undecided",
-            Self::Vacuous => "undecided (vacuous)",
-        })
+    line += &format!(", {:.1} s", report.seconds);
+    match &report.stopped {
+        Some(_) if report.exhausted => line += ", within the model's boundary",
+        Some(why) => line += &format!(", stopped {why}"),
+        None => {}
     }
-
-    pub(crate) fn mark(self) -> StyledObject<&'static str> {
-        self.style().apply_to(match self {
-            Self::Holds | Self::HoldsUnexpectedly => "✓",
-            Self::Violated | Self::ViolatedAsExpected => "✗",
-            Self::Undecided | Self::Vacuous => "?",
-        })
+    if is_verbose && report.collision_chance > 0.0 {
+        line += &format!(", collision risk {:.0e}", report.collision_chance);
     }
-
-    fn style(self) -> Style {
-        match self {
-            Self::Holds => Style::new().green(),
-            Self::ViolatedAsExpected => Style::new(),
-            Self::Undecided => Style::new().yellow(),
-            Self::HoldsUnexpectedly | Self::Violated | Self::Vacuous => Style::new().red(),
-        }
-    }
+    line
 }

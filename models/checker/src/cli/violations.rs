@@ -4,9 +4,8 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use super::progress::print_between;
-use super::verdict::Shown;
-use crate::families::entry::Entry;
 use crate::properties::Progress;
+use crate::reports::presentation::Presentation;
 use crate::reports::report::Report;
 use crate::search::distinct::lock;
 use crate::tell;
@@ -16,7 +15,7 @@ use crate::tell;
 const LONG: Duration = Duration::from_secs(1);
 
 pub struct Violations<'a> {
-    entry: &'a dyn Entry,
+    presentation: &'a Presentation,
     what: &'a str,
     /// Whether the user asked to check just one instance of the model. Expected violations are
     /// announced only in that case.
@@ -26,9 +25,9 @@ pub struct Violations<'a> {
 }
 
 impl<'a> Violations<'a> {
-    pub fn of(entry: &'a dyn Entry, what: &'a str, is_alone: bool) -> Self {
+    pub fn of(presentation: &'a Presentation, what: &'a str, is_alone: bool) -> Self {
         Self {
-            entry,
+            presentation,
             what,
             is_alone,
             known: Mutex::default(),
@@ -40,7 +39,7 @@ impl<'a> Violations<'a> {
         if known.iter().all(|(name, _)| *name != property) {
             known.push((property, self.is_alone && !is_expected_to_hold));
             if is_expected_to_hold {
-                self.print(property, Shown::Violated);
+                self.print(property, "violated");
             }
         }
     }
@@ -49,7 +48,7 @@ impl<'a> Violations<'a> {
         let mut known = lock(&self.known);
         for (property, is_due) in known.iter_mut().filter(|_| progress.elapsed >= LONG) {
             if std::mem::take(is_due) {
-                self.print(property, Shown::ViolatedAsExpected);
+                self.print(property, "violated (expected)");
             }
         }
     }
@@ -59,7 +58,7 @@ impl<'a> Violations<'a> {
         for (property, _) in lock(&self.known).iter() {
             let mut verdicts = report.properties.iter();
             if verdicts.any(|it| it.name == *property && it.holds == Some(true)) {
-                let title = self.entry.presentation().title(property);
+                let title = self.presentation.title(property);
                 print_between(|| {
                     tell!(
                         "{}: withdrawn, because the model lacks that run: {title}",
@@ -70,9 +69,8 @@ impl<'a> Violations<'a> {
         }
     }
 
-    fn print(&self, property: &str, verdict: Shown) {
-        let title = self.entry.presentation().title(property);
-        let verdict = verdict.words().for_stderr();
+    fn print(&self, property: &str, verdict: &str) {
+        let title = self.presentation.title(property);
         print_between(|| tell!("{}: {verdict}: {title}", self.what));
     }
 }

@@ -87,9 +87,9 @@ pub fn relaxations(entry: &dyn Entry, selection: &Selection) -> Vec<Relaxed> {
         (changes.iter().flat_map(Change::of)).partition(|change| change.from.is_number());
     let open = |changes: Vec<Change>| {
         let selection = (changes.iter()).fold(selection.clone(), |it, change| {
-            it.with(&change.flag, &change.to)
+            it.with(&format!("{}={}", change.flag, change.to))
         });
-        let opened = catch_unwind(AssertUnwindSafe(|| selection.open(entry)));
+        let opened = catch_unwind(AssertUnwindSafe(|| entry.open(&selection)));
         let opened = opened.map_err(|_| String::new())?.map_err(|why| why.0)?;
         Ok::<_, String>(Relaxed {
             changes,

@@ -4,7 +4,6 @@ use serde_json::{Value, json};
 
 use crate::families::entry::Entry;
 use crate::families::sections::Sections;
-use crate::families::selection::Selection;
 use crate::reports::listed::InstanceSummary;
 
 /// Builds the entry for `model` in the response of `/api/models`.
@@ -35,15 +34,11 @@ pub fn card(model: &dyn Entry) -> Value {
         json!({ "tour": tour.name, "title": tour.title, "stops": texts.count() })
     });
     let presentation = model.presentation();
-    let selection = Selection {
-        model: model.name().to_owned(),
-        ..Selection::default()
-    };
     json!({
         "model": model.name(),
         "heading": presentation.heading.unwrap_or(model.name()),
         "summary": model.summary(),
-        "query": selection.query(),
+        "query": model.selection().query(),
         "tours": tours.collect::<Vec<_>>(),
     })
 }

@@ -1,11 +1,12 @@
 //! Describes a model's parameters for the form on the Explorer's page.
 
-use clap::Arg;
+use clap::{Arg, Command};
 use serde::Serialize;
 use serde_json::Value;
 
+use crate::families::built::Purpose;
 use crate::families::entry::Entry;
-use crate::families::selection::{Selection, parser};
+use crate::families::selection::Selection;
 
 /// A model parameter whose value is a scalar.
 #[derive(Debug, Serialize)]
@@ -22,8 +23,8 @@ pub struct Parameter {
 /// Lists the parameters of the selected model with their values, in declaration order.
 pub fn parameters(entry: &dyn Entry, selection: &Selection) -> Vec<Parameter> {
     let presentation = entry.presentation();
-    let matches = selection.matches(entry).ok();
-    let values = matches.and_then(|matches| entry.parameters(selection.subject(), &matches));
+    let built = entry.build(selection, Purpose::Explore);
+    let values = built.ok().map(|built| built.label.parameters);
     let parameter = |flag: &Arg| {
         let long = flag
             .get_long()
@@ -40,7 +41,8 @@ pub fn parameters(entry: &dyn Entry, selection: &Selection) -> Vec<Parameter> {
             choices: choices.map(|choice| choice.get_name().to_owned()).collect(),
         })
     };
-    parser(entry)
+    entry
+        .flags(Purpose::Explore, Command::new(entry.name()))
         .get_arguments()
         .filter_map(parameter)
         .collect()

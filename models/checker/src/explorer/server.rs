@@ -28,8 +28,8 @@
 //! * another model, as in `model=raft&instance=split-votes` or `model=raft&mutant=figure-8&--terms=5`;
 //! * an infinite run, with `cycle=N`: all steps after the first N repeat forever.
 //!
-//! A query with `explore=…` names the command line that has made the link. Another Explorer refuses
-//! it with status 409.
+//! A query with `variant=…` names the program whose own rules have made the link. An Explorer with
+//! other rules refuses it with status 409.
 //!
 //! The server closes the connection after each response. A request must arrive within 10 seconds
 //! and have at most 100 header fields. Its request line, headers and body are each limited to 256
@@ -50,7 +50,6 @@ use super::assets;
 use super::exhibition::Exhibition;
 use super::hosts::Hosts;
 use super::http::{self, Request, Response};
-use super::launch::{self, Launch};
 use super::listing::{card, listed};
 use super::scheduler::Scheduler;
 use super::searches::Search;
@@ -92,8 +91,6 @@ pub struct ServerSettings {
     pub allowed_hosts: Vec<String>,
     /// Selects the default model, which serves the HTTP requests that name no model.
     pub first: Option<Selection>,
-    /// The command line, if the server has only one model.
-    pub launch: Option<Launch>,
 }
 
 pub struct Server {
@@ -109,7 +106,6 @@ pub struct Server {
     front: Front,
     limits: Settings<'static>,
     hosts: Hosts,
-    launch: Option<Launch>,
     /// The files of Stateright's page, once a request has needed them.
     files: Mutex<BTreeMap<&'static str, files::File>>,
 }
@@ -140,7 +136,6 @@ impl Server {
             front: settings.front,
             limits: settings.limits,
             hosts,
-            launch: settings.launch,
             files: Mutex::default(),
         }
     }
@@ -195,10 +190,8 @@ impl Server {
 
     /// The query that names the default model, if one does.
     fn first_query(&self) -> Option<String> {
-        match &self.first.origin {
-            Some((_, selection)) => Some(selection.query()),
-            None => self.launch.as_ref().map(Launch::query),
-        }
+        let (_, selection) = self.first.origin.as_ref()?;
+        Some(selection.query())
     }
 
     /// Lists all models, or only the model called `name`.
@@ -254,7 +247,6 @@ impl Server {
 
     /// Returns the model that `query` names, or the default model if `query` names none.
     fn exhibition(&self, query: &str) -> Result<Arc<Exhibition>, Refused> {
-        launch::admit(self.launch.as_ref(), query).map_err(|why| Refused(409, why))?;
         let Some(selection) = Selection::of_query(query) else {
             return Ok(Arc::clone(&self.first));
         };
@@ -267,7 +259,15 @@ impl Server {
             return Ok(Arc::clone(open));
         }
         let entry = find(self.models, &selection.model)?;
-        let opened = Exhibition::new(selection.open(entry)?, Some((entry, selection.clone())));
+        if selection.variant != entry.selection().variant {
+            let program = selection.variant.as_deref().unwrap_or("cargo actors");
+            let why = format!(
+                "This link belongs to other rules than this Explorer shows. To open it, stop the \
+                 Explorer, and run the command explore of the program “{program}”."
+            );
+            return Err(Refused(409, why));
+        }
+        let opened = Exhibition::new(entry.open(&selection)?, Some((entry, selection.clone())));
         let mut others = lock(&self.others);
         if others.len() >= OPEN_MAX {
             others.retain(|_, open| Arc::strong_count(open) > 1);

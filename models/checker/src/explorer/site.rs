@@ -6,7 +6,6 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, ToSocketAddr
 
 use super::error::ServeError;
 use super::hosts::Hosts;
-use super::launch::Launch;
 use super::server::{Front, Server, ServerSettings};
 use crate::families::entry::Entry;
 use crate::reports::opened::Opened;
@@ -80,24 +79,6 @@ impl Site {
         let settings = ServerSettings {
             front: Front::Stateright,
             limits,
-            ..ServerSettings::default()
-        };
-        self.serve_with(model, &[], settings)
-    }
-
-    /// Serves the model of a command line until the process ends. Its links open only in an Explorer
-    /// with the same `launch`.
-    pub fn serve_launched(
-        self,
-        model: Opened,
-        launch: Launch,
-        front: Front,
-        limits: Settings<'static>,
-    ) -> ! {
-        let settings = ServerSettings {
-            front,
-            limits,
-            launch: Some(launch),
             ..ServerSettings::default()
         };
         self.serve_with(model, &[], settings)

@@ -1,6 +1,6 @@
 //! Replays a guided tour to find the URL of each *stop*, which is a state with commentary.
 
-use crate::families::entry::{Entry, Subject, no_flags};
+use crate::families::entry::Entry;
 use crate::reports::address::RunNumbers;
 use crate::reports::listed::UsageError;
 use crate::reports::tours::{Stop, Tour};
@@ -14,8 +14,10 @@ impl Tour {
     pub fn stops(&self, entry: &dyn Entry) -> Result<Vec<Stop>, UsageError> {
         let mut stops = Vec::new();
         for run in &self.runs {
-            let subject = Subject::named(run.instance, run.mutant);
-            let opened = entry.open(subject, &no_flags(entry))?;
+            let mut selection = entry.selection();
+            selection.instance = run.instance.map(str::to_owned);
+            selection.mutant = run.mutant.map(str::to_owned);
+            let opened = entry.open(&selection)?;
             let followed = opened.exhibit.numbers_of(run.initial, &run.actions);
             let numbers = followed.map_err(|error| {
                 UsageError(format!("tour {} of {}: {error}", self.name, entry.name()))
@@ -24,17 +26,7 @@ impl Tour {
                 cycle: run.cycle,
                 ..numbers
             };
-            let named = [("instance", run.instance), ("mutant", run.mutant)];
-            let named = named
-                .iter()
-                .filter_map(|(kind, name)| Some((kind, (*name)?)));
-            let named = named.map(|(kind, name)| format!("&{kind}={name}"));
-            let subject = format!(
-                "model={}{}&tour={}",
-                entry.name(),
-                named.collect::<String>(),
-                self.name
-            );
+            let subject = format!("{}&tour={}", selection.query(), self.name);
             stops.extend(run.texts.iter().map(|(at, text)| Stop {
                 subject: subject.clone(),
                 run: numbers.to_string(),

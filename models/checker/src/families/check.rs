@@ -3,10 +3,14 @@
 use super::request::{Request, run_model};
 use crate::properties::{Checkable, Claimed};
 use crate::reports::exhibit::Exhibit;
-use crate::reports::listed::{MutantSummary, Named};
+use crate::reports::listed::{MutantSummary, Named, UsageError};
 use crate::reports::report::{MutantReport, Report, RunReport};
+use crate::reports::samples::{SampleReport, Sampling};
 use crate::reports::shown::{AsTree, Shows};
 use crate::search::Settings;
+
+pub(crate) const NEEDS_ACTORS: &str =
+    "`sample` needs an actor model with timers: call `ModelCheck::partial_synchrony`";
 
 /// A model and its properties, type-erased for the command line. [`any_model`] makes one, and a
 /// [`ModelCheck`](crate::ModelCheck) is one.
@@ -22,14 +26,40 @@ pub trait AnyModel {
 
     /// Searches for a violation of `mutant.breaks`. `self` must be the mutant's model.
     fn check_mutant(&self, mutant: &MutantSummary, settings: &Settings<'_>) -> MutantReport {
-        let request = Request::mutant(mutant, settings);
-        self.run(&request).into_mutant(mutant)
+        let (target, mut settings) = ([mutant.breaks], settings.clone());
+        aim(&mut settings, mutant, &target);
+        let named = (mutant.model, mutant.instance.to_owned(), ().into());
+        self.check_instance(named, &settings).into_mutant(mutant)
+    }
+
+    /// Samples runs in which messages have delays.
+    ///
+    /// # Errors
+    ///
+    /// If the model has no partial synchrony, or a setting is invalid.
+    #[doc(hidden)]
+    fn sampled(&self, _settings: &Sampling) -> Result<SampleReport, UsageError> {
+        Err(UsageError(NEEDS_ACTORS.to_owned()))
     }
 
     /// Prepares the model for the Explorer. For a mutant, the result includes the property that the
     /// mutant must violate.
     #[doc(hidden)]
     fn exhibit(&self, mutant: Option<&MutantSummary>) -> Exhibit;
+}
+
+/// Makes a search check only the property that `mutant` must violate, which `target` names. The
+/// search could otherwise stop at another violation first.
+pub(crate) fn aim<'a>(
+    settings: &mut Settings<'a>,
+    mutant: &MutantSummary,
+    target: &'a [&'static str; 1],
+) {
+    if mutant.assertion().is_none() {
+        settings.properties = Some(target);
+        settings.stop_at = Some(mutant.breaks);
+        settings.fails_fast = true;
+    }
 }
 
 /// Wraps your own model for the command line. `build` may be called several times, and must always

@@ -1,19 +1,35 @@
 //! Models as the command line sees them: named instances and mutants to check or explore.
 
-use std::fmt;
-
 use clap::{ArgMatches, Command};
-use serde_json::Value;
 
-use super::instances::DEFAULT;
+use super::built::{Built, Purpose};
+use super::checks::Checks;
+use super::selection::{Flags, Selection};
 use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
 use crate::reports::opened::Opened;
 use crate::reports::presentation::Presentation;
 use crate::reports::report::{AddedTable, MutantReport, Report};
+use crate::reports::samples::Sampling;
 use crate::reports::tours::Tour;
 use crate::search::Settings;
 
-/// A type-erased [`Family`](crate::entry::Family) of models.
+/// The arguments of an example in the help, after the model's name, and a comment.
+pub type Example = (String, &'static str);
+
+/// The heading in the help of the flags that shape a search. If a model has a flag under it, `check`
+/// takes that flag without a model too.
+pub const SEARCH_HEADING: &str = "Search";
+
+/// The searches with which `check` covers a selection.
+#[derive(Clone, Debug, Default)]
+pub struct Sizes {
+    /// The selected sizes.
+    pub main: Vec<Selection>,
+    /// The sizes that lose writes, if the main ones are too large for that.
+    pub smaller: Vec<Selection>,
+}
+
+/// A model of the command line. Implement [`Family`](crate::entry::Family) to get one.
 pub trait Entry: Sync {
     /// The family's name.
     fn name(&self) -> &'static str;
@@ -37,16 +53,6 @@ pub trait Entry: Sync {
         Vec::new()
     }
 
-    /// See [`Family::liveness_assumptions`](crate::entry::Family::liveness_assumptions).
-    #[doc(hidden)]
-    fn liveness_assumptions(&self, _instance: &str, _flags: &ArgMatches) -> Vec<String> {
-        Vec::new()
-    }
-
-    /// Extends `command` with one flag per model parameter.
-    #[doc(hidden)]
-    fn flags(&self, command: Command) -> Command;
-
     /// Checks an instance. The given flags override its parameters.
     ///
     /// # Errors
@@ -57,18 +63,12 @@ pub trait Entry: Sync {
         instance: &str,
         flags: &ArgMatches,
         settings: &Settings<'_>,
-    ) -> Result<Report, UsageError>;
-
-    /// See [`Family::tables`](crate::entry::Family::tables).
-    #[doc(hidden)]
-    fn tables(&self, _checked: &[Report], _settings: &Settings<'_>) -> Vec<AddedTable> {
-        Vec::new()
-    }
-
-    /// See [`Family::TABULATES_REFUTED`](crate::entry::Family::TABULATES_REFUTED).
-    #[doc(hidden)]
-    fn tabulates_refuted(&self) -> bool {
-        false
+    ) -> Result<Report, UsageError> {
+        let known = self.flags(Purpose::Check, Command::new(self.name()));
+        let mut selection = self.selection().in_instance(instance);
+        selection.flags = Flags::given(known.get_arguments(), flags);
+        let built = self.build(&selection, Purpose::Check)?;
+        Ok(built.report(settings))
     }
 
     /// Searches for the violation that exposes the mutant `name`, in the mutant's own instance.
@@ -81,7 +81,8 @@ pub trait Entry: Sync {
         name: &str,
         settings: &Settings<'_>,
     ) -> Result<MutantReport, UsageError> {
-        self.check_mutant_in(&find_mutant(self, name)?, "", settings)
+        let selection = self.selection().planting(name);
+        check_planted(self, &selection, &find_mutant(self, name)?, settings)
     }
 
     /// Searches for a run in which the mutant violates the property named in `mutant.breaks`. The
@@ -96,27 +97,142 @@ pub trait Entry: Sync {
         mutant: &MutantSummary,
         flags: &str,
         settings: &Settings<'_>,
-    ) -> Result<MutantReport, UsageError>;
+    ) -> Result<MutantReport, UsageError> {
+        let selection = self.selection().planting(mutant.mutant);
+        let selection = selection.in_instance(mutant.instance).with(flags);
+        check_planted(self, &selection, mutant, settings)
+    }
 
-    /// Returns the model parameters that [`open`](Self::open) would use, as a JSON object. If the
-    /// result is `None`, the user cannot edit parameters in the Explorer.
+    /// Extends `command` with one flag per model parameter.
     #[doc(hidden)]
-    fn parameters(&self, subject: Subject<'_>, flags: &ArgMatches) -> Option<Value>;
+    fn flags(&self, purpose: Purpose, command: Command) -> Command;
+
+    /// Builds the model of an instance or a mutant.
+    ///
+    /// # Errors
+    ///
+    /// If there is no such instance or mutant, or the flags are invalid.
+    #[doc(hidden)]
+    fn build(&self, selection: &Selection, purpose: Purpose) -> Result<Built, UsageError>;
+
+    /// The default instance, without a mutant or a flag.
+    #[doc(hidden)]
+    fn selection(&self) -> Selection {
+        Selection {
+            model: self.name().to_owned(),
+            ..Selection::default()
+        }
+    }
 
     /// Opens an instance or a mutant for the Explorer.
     ///
     /// # Errors
     ///
-    /// If there is no such instance or mutant, or the parameters are invalid.
+    /// See [`Self::build`].
     #[doc(hidden)]
-    fn open(&self, subject: Subject<'_>, flags: &ArgMatches) -> Result<Opened, UsageError>;
+    fn open(&self, selection: &Selection) -> Result<Opened, UsageError> {
+        Ok(self.build(selection, Purpose::Explore)?.open())
+    }
+
+    /// The checks of the default run, and of `check MODEL`.
+    ///
+    /// # Errors
+    ///
+    /// If a user has listed invalid checks.
+    #[doc(hidden)]
+    fn checks(&self) -> Result<Checks, UsageError> {
+        let mut checks = Checks::of_instances(&self.instances(), &self.presentation());
+        checks.summary.size = format!(": {}", self.summary());
+        Ok(checks)
+    }
+
+    /// The searches of `check` with flags. Without a size, these are the default instances. Only
+    /// Quorate's own engine can lose writes.
+    ///
+    /// # Errors
+    ///
+    /// See [`Self::build`].
+    #[doc(hidden)]
+    fn sizes(&self, selection: &Selection, _has_own_engine: bool) -> Result<Sizes, UsageError> {
+        let mut sizes = Sizes::default();
+        if selection.is_specific() {
+            sizes.main.push(selection.clone());
+            return Ok(sizes);
+        }
+        for listed in self.instances().iter().filter(|it| it.by_default) {
+            sizes.main.push(selection.in_instance(listed.instance));
+        }
+        Ok(sizes)
+    }
+
+    /// Whether the model has a mutant. An implementation may know that without listing them.
+    #[doc(hidden)]
+    fn has_mutants(&self) -> bool {
+        !self.mutants().is_empty()
+    }
+
+    /// The command that finds a mutant.
+    #[doc(hidden)]
+    fn purpose_of_mutant(&self, _name: &str) -> Purpose {
+        Purpose::Check
+    }
+
+    /// Gives `_settings` the defaults of the selected mutant. `_matches` are those of `sample`.
+    #[doc(hidden)]
+    fn prepare_sample(&self, _: &Selection, _settings: &mut Sampling, _matches: &ArgMatches) {}
+
+    /// The examples with which the help of a command ends.
+    #[doc(hidden)]
+    fn examples(&self, _purpose: Purpose) -> Vec<Example> {
+        Vec::new()
+    }
+
+    /// See [`Family::liveness_assumptions`](crate::entry::Family::liveness_assumptions).
+    #[doc(hidden)]
+    fn liveness_assumptions(&self, _selection: &Selection) -> Vec<String> {
+        Vec::new()
+    }
+
+    /// See [`Family::tables`](crate::entry::Family::tables).
+    #[doc(hidden)]
+    fn tables(&self, _checked: &[Report], _settings: &Settings<'_>) -> Vec<AddedTable> {
+        Vec::new()
+    }
+
+    /// See [`Family::TABULATES_REFUTED`](crate::entry::Family::TABULATES_REFUTED).
+    #[doc(hidden)]
+    fn tabulates_refuted(&self) -> bool {
+        false
+    }
+}
+
+fn check_planted(
+    entry: &(impl Entry + ?Sized),
+    selection: &Selection,
+    mutant: &MutantSummary,
+    settings: &Settings<'_>,
+) -> Result<MutantReport, UsageError> {
+    let built = entry.build(selection, Purpose::Check)?;
+    let mut report = built.check.check_mutant(mutant, settings);
+    report.breaks_title = built.label.presentation.title(mutant.breaks);
+    Ok(report)
+}
+
+impl Flags {
+    /// Those of the flags that `check` takes with this model.
+    pub(crate) fn known_to(&self, entry: &dyn Entry) -> Self {
+        let known = entry.flags(Purpose::Check, Command::new(entry.name()));
+        let is_known = |name: &&str| {
+            let mut flags = known.get_arguments();
+            flags.any(|flag| flag.get_long() == name.strip_prefix("--"))
+        };
+        self.without(self.names().filter(|name| !is_known(name)))
+    }
 }
 
 /// Returns the result of parsing an empty command line for `entry`.
 pub fn no_flags(entry: &dyn Entry) -> ArgMatches {
-    entry
-        .flags(Command::new(entry.name()))
-        .get_matches_from([entry.name()])
+    parsed_flags(entry, "").expect("no flag is required")
 }
 
 /// A model's flags, parsed from text such as `--crashes 1 --timers accurate`.
@@ -125,9 +241,7 @@ pub fn no_flags(entry: &dyn Entry) -> ArgMatches {
 ///
 /// If a flag or a value is invalid.
 pub fn parsed_flags(entry: &dyn Entry, flags: &str) -> Result<ArgMatches, UsageError> {
-    let parser = entry.flags(Command::new(entry.name()).no_binary_name(true));
-    let parsed = parser.try_get_matches_from(flags.split_whitespace());
-    parsed.map_err(|error| UsageError(error.to_string()))
+    Flags::of_text(flags).parse(&mut entry.flags(Purpose::Check, Command::new(entry.name())))
 }
 
 /// The model with this name or alias.
@@ -145,7 +259,7 @@ pub fn find(models: &[&'static dyn Entry], name: &str) -> Result<&'static dyn En
         .ok_or_else(|| UsageError::unknown("model", name, known()))
 }
 
-pub(super) fn find_mutant(
+pub(crate) fn find_mutant(
     entry: &(impl Entry + ?Sized),
     name: &str,
 ) -> Result<MutantSummary, UsageError> {
@@ -155,40 +269,4 @@ pub(super) fn find_mutant(
         let known = mutants.iter().map(|mutant| mutant.mutant);
         UsageError::unknown(&format!("mutant of {}", entry.name()), name, known)
     })
-}
-
-/// The model that the Explorer serves.
-#[derive(Clone, Copy, Debug)]
-pub enum Subject<'a> {
-    /// The instance with this name.
-    Instance(&'a str),
-    /// A mutant of the model.
-    Mutant {
-        /// The mutant's name.
-        name: &'a str,
-        /// The instance's name. `None` selects the instance that the mutant declares.
-        instance: Option<&'a str>,
-    },
-}
-
-impl<'a> Subject<'a> {
-    /// Selects an instance or a mutant by name. With no names, selects the default instance.
-    pub(crate) fn named(instance: Option<&'a str>, mutant: Option<&'a str>) -> Self {
-        match mutant {
-            Some(name) => Self::Mutant { name, instance },
-            None => Self::Instance(instance.unwrap_or(DEFAULT)),
-        }
-    }
-}
-
-impl fmt::Display for Subject<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Subject::Instance(name) => write!(f, "instance {name}"),
-            Subject::Mutant { name, instance } => {
-                write!(f, "mutant {name}")?;
-                instance.map_or(Ok(()), |instance| write!(f, " in instance {instance}"))
-            }
-        }
-    }
 }

@@ -1,18 +1,23 @@
 //! Defines `Family`, a set of models that differ only in parameters such as the number of servers.
 
-use clap::{ArgMatches, Args, Command};
+use clap::{Args, Command};
+use itertools::Itertools;
 use serde::Serialize;
 use serde_json::Value;
 
-use super::assumptions::conflict;
+use super::built::{Built, Label, Purpose};
 use super::check::AnyModel;
-use super::entry::{Entry, Subject, find_mutant, parsed_flags};
-use super::instances::{Instance, instance, json, named, parameter_flags, with_flags};
-use crate::reports::listed::About;
+use super::entry::{Entry, find_mutant};
+use super::instances::{
+    DEFAULT, Instance, instance, json, name_with_changes, parameter_flags, with_flags,
+};
+use super::request::Request;
+use super::selection::{Flags, Selection};
+use crate::reports::exhibit::Exhibit;
 use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
-use crate::reports::opened::Opened;
 use crate::reports::presentation::Presentation;
-use crate::reports::report::{AddedTable, MutantReport, Report};
+use crate::reports::report::{AddedTable, Report};
+use crate::reports::samples::{SampleReport, Sampling};
 use crate::reports::tours::{Tour, read_tours};
 use crate::search::{Search, Settings};
 
@@ -50,7 +55,7 @@ pub trait Family: Sync {
     /// If `_parameters` enable no liveness property, `check --liveness` adds the first alternative
     /// that enables one. The user's flags override the added flags.
     ///
-    /// Write each flag with a value, even a Boolean flag: `--stabilises true`.
+    /// Write each flag with a value, even a Boolean flag: `--recovery true`.
     ///
     /// `_parameters` has not been validated yet.
     fn liveness_assumptions(_parameters: &Self::Parameters) -> Vec<String> {
@@ -85,8 +90,8 @@ pub trait Family: Sync {
         Vec::new()
     }
 
-    /// Set this if `tables` already shows which properties hold. `check MODEL` then omits the usual
-    /// list of properties.
+    /// Set this if `tables` already shows which properties hold. `check MODEL` then prints the
+    /// tables in place of the default instance's report.
     const TABULATES_REFUTED: bool = false;
 
     /// The titles, bounds and highlighted properties to show in reports. The default uses the raw
@@ -96,75 +101,83 @@ pub trait Family: Sync {
     }
 }
 
-struct ChosenInstance<P> {
+/// A selection of one family, whose parameters are not validated yet.
+struct Chosen<P> {
     instance: Instance<P>,
     parameters: P,
+    mutant: Option<MutantSummary>,
 }
 
 fn choose<F: Family>(
-    name: &str,
-    flags: &ArgMatches,
-) -> Result<ChosenInstance<F::Parameters>, UsageError> {
-    let chosen = choose_unvalidated::<F>(name, flags)?;
-    F::validate(&chosen.parameters).map_err(UsageError)?;
-    Ok(chosen)
-}
-
-/// Like [`choose`], but with a more detailed error. If the user's `flags` conflict with the
-/// instance's parameters, the error lists those parameters' values.
-fn choose_for_user<F: Family>(
     family: &F,
-    name: &str,
-    flags: &ArgMatches,
-) -> Result<ChosenInstance<F::Parameters>, UsageError> {
-    let chosen = choose_unvalidated::<F>(name, flags)?;
-    let instance = (chosen.instance.name, json(&chosen.parameters));
-    F::validate(&chosen.parameters).map_err(|why| conflict(family, instance, flags, why))?;
-    Ok(chosen)
-}
-
-fn choose_unvalidated<F: Family>(
-    name: &str,
-    flags: &ArgMatches,
-) -> Result<ChosenInstance<F::Parameters>, UsageError> {
+    selection: &Selection,
+) -> Result<Chosen<F::Parameters>, UsageError> {
+    let mutant = selection.mutant.as_ref();
+    let mutant = mutant.map(|name| find_mutant(family, name)).transpose()?;
+    let own = mutant.as_ref().map_or(DEFAULT, |it| it.instance);
+    let name = selection.instance.as_deref().unwrap_or(own);
     let instance = instance(F::NAME, name, F::instances())?;
-    let parameters = with_flags(instance.parameters.clone(), flags)?;
-    Ok(ChosenInstance {
+    Ok(Chosen {
+        parameters: with_flags(instance.parameters.clone(), &selection.flags)?,
         instance,
-        parameters,
+        mutant,
     })
 }
 
-impl<P: Serialize> ChosenInstance<P> {
-    fn is_changed(&self) -> bool {
-        json(&self.parameters) != json(&self.instance.parameters)
+/// Turns `why`, the model's reason for rejecting its parameters, into a usage error.
+///
+/// `why` may mention flags that the user never passed. Their values come from `instance`, so the
+/// error shows those values too.
+fn conflict(instance: &str, parameters: &Value, given: &Flags, why: String) -> UsageError {
+    let words = why.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
+    let mut inherited = Vec::new();
+    for flag in words.filter(|word| word.starts_with("--")).unique() {
+        match parameters.get(flag[2..].replace('-', "_")) {
+            _ if given.has(flag) => {}
+            Some(Value::String(text)) => inherited.push(format!("{flag} {text}")),
+            Some(Value::Array(_)) => inherited.push(format!("its own {flag}")),
+            Some(value) => inherited.push(format!("{flag} {value}")),
+            None => {}
+        }
     }
+    if inherited.is_empty() || given.is_empty() {
+        return UsageError(why);
+    }
+    let inherited = inherited.join(", ");
+    UsageError(format!(
+        "these flags do not fit the instance '{instance}', which has {inherited}:\n{why}"
+    ))
+}
 
-    /// Selects the search algorithm: the user's choice, or else the one declared for the instance.
-    ///
-    /// If neither exists and the user has changed no parameter, the result is `Search::Full`. That
-    /// algorithm reproduces the state count that is recorded for the instance.
-    fn search(&self, wanted: Search) -> Search {
-        match (wanted, self.instance.search) {
+/// A model with the search that its instance declares.
+struct Searched {
+    model: Box<dyn AnyModel>,
+    declared: Option<Search>,
+    /// Whether a flag has changed the instance's parameters.
+    is_changed: bool,
+}
+
+impl AnyModel for Searched {
+    /// If neither the user nor the instance has chosen a search, an unchanged instance gets
+    /// `Search::Full`, which reproduces the state count that is recorded for it.
+    fn run(&self, request: &Request<'_>) -> Report {
+        let mut request = request.clone();
+        request.settings.search = match (request.settings.search, self.declared) {
             (Search::Declared | Search::Automatic, Some(declared)) => declared,
-            (Search::Automatic, None) if self.is_changed() => Search::Subsumption,
+            (Search::Automatic, None) if self.is_changed => Search::Subsumption,
             (Search::Declared | Search::Automatic, None) => Search::Full,
             (wanted, _) => wanted,
-        }
+        };
+        self.model.run(&request)
     }
-}
 
-fn instance_and_mutant<'a>(
-    entry: &dyn Entry,
-    subject: Subject<'a>,
-) -> Result<(&'a str, Option<MutantSummary>), UsageError> {
-    Ok(match subject {
-        Subject::Instance(name) => (name, None),
-        Subject::Mutant { name, instance } => {
-            let mutant = find_mutant(entry, name)?;
-            (instance.unwrap_or(mutant.instance), Some(mutant))
-        }
-    })
+    fn sampled(&self, settings: &Sampling) -> Result<SampleReport, UsageError> {
+        self.model.sampled(settings)
+    }
+
+    fn exhibit(&self, mutant: Option<&MutantSummary>) -> Exhibit {
+        self.model.exhibit(mutant)
+    }
 }
 
 impl<F: Family> Entry for F {
@@ -193,28 +206,42 @@ impl<F: Family> Entry for F {
         read_tours(F::TOURS)
     }
 
-    fn liveness_assumptions(&self, instance: &str, flags: &ArgMatches) -> Vec<String> {
-        let chosen = choose_unvalidated::<F>(instance, flags);
-        chosen.map_or(Vec::new(), |it| F::liveness_assumptions(&it.parameters))
-    }
-
-    fn flags(&self, command: Command) -> Command {
+    fn flags(&self, _: Purpose, command: Command) -> Command {
         parameter_flags::<F::Parameters>(command)
     }
 
-    fn check(
-        &self,
-        instance: &str,
-        flags: &ArgMatches,
-        settings: &Settings<'_>,
-    ) -> Result<Report, UsageError> {
-        let chosen = choose_for_user(self, instance, flags)?;
-        let mut settings = settings.clone();
-        settings.search = chosen.search(settings.search);
-        let named = named(F::NAME, &chosen.instance, &chosen.parameters);
-        let mut report = F::model(&chosen.parameters).check_instance(named, &settings);
-        report.present(&F::presentation());
-        Ok(report)
+    fn build(&self, selection: &Selection, _: Purpose) -> Result<Built, UsageError> {
+        let chosen = choose(self, selection)?;
+        let (instance, parameters) = (&chosen.instance, json(&chosen.parameters));
+        F::validate(&chosen.parameters)
+            .map_err(|why| conflict(instance.name, &parameters, &selection.flags, why))?;
+        let model = match &chosen.mutant {
+            None => F::model(&chosen.parameters),
+            Some(mutant) => F::mutant(&chosen.parameters, mutant.mutant)?,
+        };
+        let is_changed = parameters != json(&instance.parameters);
+        let label = Label {
+            model: F::NAME,
+            selection: selection.clone(),
+            instance: name_with_changes(instance, &chosen.parameters),
+            summary: if is_changed { "" } else { instance.summary },
+            bounds: (F::presentation().bounds)(&parameters),
+            parameters,
+            presentation: F::presentation(),
+            mutant: chosen.mutant,
+            ..Label::default()
+        };
+        let check = Box::new(Searched {
+            model,
+            declared: instance.search,
+            is_changed,
+        });
+        Ok(Built { check, label })
+    }
+
+    fn liveness_assumptions(&self, selection: &Selection) -> Vec<String> {
+        let chosen = choose(self, selection);
+        chosen.map_or(Vec::new(), |it| F::liveness_assumptions(&it.parameters))
     }
 
     fn tables(&self, checked: &[Report], settings: &Settings<'_>) -> Vec<AddedTable> {
@@ -223,46 +250,5 @@ impl<F: Family> Entry for F {
 
     fn tabulates_refuted(&self) -> bool {
         F::TABULATES_REFUTED
-    }
-
-    fn check_mutant_in(
-        &self,
-        moved: &MutantSummary,
-        flags: &str,
-        settings: &Settings<'_>,
-    ) -> Result<MutantReport, UsageError> {
-        let name = find_mutant(self, moved.mutant)?.mutant;
-        let chosen = choose::<F>(moved.instance, &parsed_flags(self, flags)?)?;
-        let mut settings = settings.clone();
-        settings.search = chosen.search(settings.search);
-        let mut report = F::mutant(&chosen.parameters, name)?.check_mutant(moved, &settings);
-        report.breaks_title = F::presentation().title(moved.breaks);
-        Ok(report)
-    }
-
-    fn parameters(&self, subject: Subject<'_>, flags: &ArgMatches) -> Option<Value> {
-        let (name, _) = instance_and_mutant(self, subject).ok()?;
-        Some(json(&choose::<F>(name, flags).ok()?.parameters))
-    }
-
-    fn open(&self, subject: Subject<'_>, flags: &ArgMatches) -> Result<Opened, UsageError> {
-        let (name, mutant) = instance_and_mutant(self, subject)?;
-        let ChosenInstance {
-            instance,
-            parameters,
-        } = choose_for_user(self, name, flags)?;
-        let model = match &mutant {
-            None => F::model(&parameters),
-            Some(mutant) => F::mutant(&parameters, mutant.mutant)?,
-        };
-        let exhibit = model.exhibit(mutant.as_ref()).presented(F::presentation());
-        let (model, name, _) = named(F::NAME, &instance, &parameters);
-        let about = About {
-            model,
-            instance: name,
-            summary: instance.summary,
-            mutant,
-        };
-        Ok(Opened { about, exhibit })
     }
 }

@@ -2,10 +2,11 @@
 
 use std::any::TypeId;
 
-use clap::{Arg, ArgAction, ArgMatches, Args, Command};
+use clap::{Arg, ArgAction, Args, Command};
 use itertools::Itertools;
 use serde::Serialize;
 
+use super::selection::Flags;
 pub use crate::reports::listed::Named;
 use crate::reports::listed::{InstanceSummary, UsageError};
 use crate::search::Search;
@@ -151,8 +152,7 @@ pub const DEFAULT: &str = "default";
 /// # Errors
 ///
 /// If `instances` has no such instance.
-#[doc(hidden)]
-pub fn instance<P>(
+pub(crate) fn instance<P>(
     model: &str,
     name: &str,
     mut instances: Vec<Instance<P>>,
@@ -172,8 +172,7 @@ pub fn instance<P>(
 }
 
 /// Serialises parameters as a JSON object.
-#[doc(hidden)]
-pub fn json<P: Serialize>(parameters: &P) -> serde_json::Value {
+pub(crate) fn json<P: Serialize>(parameters: &P) -> serde_json::Value {
     serde_json::to_value(parameters).expect("parameters are plain data")
 }
 
@@ -182,15 +181,17 @@ pub fn json<P: Serialize>(parameters: &P) -> serde_json::Value {
 /// # Errors
 ///
 /// If a flag is invalid.
-#[doc(hidden)]
-pub fn with_flags<P: Args>(mut parameters: P, flags: &ArgMatches) -> Result<P, UsageError> {
-    match parameters.update_from_arg_matches(flags) {
-        Ok(()) => Ok(parameters),
-        Err(error) => Err(UsageError(error.to_string())),
+pub(crate) fn with_flags<P: Args>(mut parameters: P, flags: &Flags) -> Result<P, UsageError> {
+    if !flags.is_empty() {
+        let matches = flags.parse(&mut parameter_flags::<P>(Command::new("model")))?;
+        parameters.update_from_arg_matches(&matches)?;
     }
+    Ok(parameters)
 }
 
-fn name_with_changes<P: Serialize>(instance: &Instance<P>, parameters: &P) -> String {
+/// Identifies an instance for a report. Each overridden parameter is appended to the instance's
+/// name as `name=value`.
+pub(crate) fn name_with_changes<P: Serialize>(instance: &Instance<P>, parameters: &P) -> String {
     let own = json(&instance.parameters);
     let all = json(parameters);
     let all = all.as_object().into_iter().flatten();
@@ -198,20 +199,6 @@ fn name_with_changes<P: Serialize>(instance: &Instance<P>, parameters: &P) -> St
     let name = std::iter::once(instance.name.to_owned());
     let changed = changed.map(|(parameter, value)| format!("{parameter}={value}"));
     name.chain(changed).join(" ")
-}
-
-/// Identifies an instance for a report. Each overridden parameter is appended to the instance's
-/// name as `name=value`.
-pub(crate) fn named<P: Serialize>(
-    model: &'static str,
-    instance: &Instance<P>,
-    parameters: &P,
-) -> Named {
-    (
-        model,
-        name_with_changes(instance, parameters),
-        json(parameters),
-    )
 }
 
 #[cfg(test)]
@@ -231,11 +218,9 @@ mod tests {
     #[test]
     fn a_flag_changes_only_its_parameter_and_appears_in_the_name() {
         let instance = read_instances::<Cluster>("small: few\n    --servers 2 --lossy").remove(0);
-        let parser = parameter_flags::<Cluster>(Command::new("model"));
-        let flags = parser.get_matches_from(["model", "--servers", "5"]);
+        let flags = Flags::of_text("--servers 5");
         let parameters = with_flags(instance.parameters.clone(), &flags).expect("valid flags");
-        let (_, name, all) = named("model", &instance, &parameters);
-        assert_eq!(name, "small servers=5");
-        assert_eq!(all, json!({ "servers": 5, "lossy": true }));
+        assert_eq!(name_with_changes(&instance, &parameters), "small servers=5");
+        assert_eq!(json(&parameters), json!({ "servers": 5, "lossy": true }));
     }
 }

@@ -1,7 +1,9 @@
-//! Defines the named instances and mutants of a model. [`request::run`] checks them.
+//! Defines the named instances and mutants of a model.
 
 pub(crate) mod assumptions;
+pub(crate) mod built;
 pub mod check;
+pub(crate) mod checks;
 pub(crate) mod entry;
 pub(crate) mod family;
 pub mod instances;

@@ -9,7 +9,7 @@ use stateright::Model;
 
 use crate::properties::{Checkable, Claimed, Exploration, Parts, Property, Run};
 use crate::reports::growth::diagnosis;
-use crate::reports::listed::{MutantSummary, Named};
+use crate::reports::listed::Named;
 use crate::reports::report::{Report, RunReport, Seeds, Stop};
 use crate::search::erased::{ErasedModel, check_erased, erased_property, revealed_exploration};
 use crate::search::growth::BOUNDED;
@@ -19,8 +19,6 @@ use crate::search::{Engine, Settings};
 
 use quorate_engine::check::{NO_ACTORS, NO_PROTOCOL};
 
-const NEEDS_SEARCH: &str = "Random walks cannot decide this kind of property: use `mutants`.";
-
 /// A check to perform.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -29,9 +27,6 @@ pub struct Request<'a> {
     pub named: Named,
     /// The engine, the limits and the selected properties.
     pub settings: Settings<'a>,
-    /// The property that a mutant must violate. The check reports only this property, and ends at
-    /// its first violation.
-    pub target: Option<&'static str>,
 }
 
 impl<'a> Request<'a> {
@@ -39,21 +34,7 @@ impl<'a> Request<'a> {
     pub(super) fn instance(named: Named, settings: &Settings<'a>) -> Self {
         let mut settings = settings.clone();
         settings.started.get_or_insert_with(Instant::now);
-        Self {
-            named,
-            settings,
-            target: None,
-        }
-    }
-
-    /// Creates a request to look for the violation that exposes a mutant.
-    pub(super) fn mutant(mutant: &MutantSummary, settings: &Settings<'a>) -> Self {
-        let named = (mutant.model, mutant.instance.to_owned(), ().into());
-        let mut request = Self::instance(named, settings);
-        request.target = Some(mutant.breaks);
-        request.settings.stop_at = request.target.filter(|_| mutant.assertion().is_none());
-        request.settings.properties = None;
-        request
+        Self { named, settings }
     }
 }
 
@@ -64,28 +45,17 @@ pub type Searched<M> = (Exploration<M>, Option<u64>);
 /// Performs a check. `search` visits the model's states, and `describe` formats a run.
 pub fn run<'a, M: Model<State: PartialEq, Action: Clone + Debug + PartialEq>>(
     request: &Request<'a>,
-    parts @ (_, properties, _): Parts<'_, M>,
+    parts: Parts<'_, M>,
     describe: impl Fn(&M, &Run<M>) -> RunReport,
     search: impl FnOnce(&Settings<'a>) -> Searched<M>,
 ) -> Report {
-    let needs_search = |Property {
-                            name, condition, ..
-                        }: &Property<M>| {
-        request.target == Some(name) && (condition.is_liveness() || condition.witness_is_example())
-    };
-    let (mut settings, mut reason) = (request.settings.clone(), None);
-    if let Some(walks) = &mut settings.walks
-        && properties.iter().any(needs_search)
-    {
-        walks.count = 0;
-        reason = Some(NEEDS_SEARCH);
-    }
-    let (mut exploration, walks_taken) = search(&settings);
+    let (settings, mut reason) = (&request.settings, None);
+    let (mut exploration, walks_taken) = search(settings);
     let mut verdicts = exploration.verdicts.iter();
     let grown = verdicts.position(|it| it.property.name == BOUNDED);
     let grown = grown.map(|at| exploration.verdicts.remove(at).witness);
     let named = request.named.clone();
-    let mut report = Report::new(named, parts, &exploration, request.target, &describe);
+    let mut report = Report::new(named, parts, &exploration, &describe);
     report.engine = settings.engine;
     report.seeds = walks_taken.and_then(|count| Seeds::of(settings.first_seed, count));
     if let Some(run) = grown {

@@ -269,23 +269,6 @@ impl Exhibit {
         }
     }
 
-    /// Takes the titles of the properties and the fairness assumptions from `presentation`.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn presented(self, presentation: Presentation) -> Self {
-        Self {
-            presentation,
-            ..self
-        }
-    }
-
-    /// Lets the Explorer show `notes`.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_notes(self, notes: Notes) -> Self {
-        Self { notes, ..self }
-    }
-
     /// The model that the full search explores. The comparison with TLC walks it.
     #[doc(hidden)]
     pub fn model(&self) -> &ErasedModel {

@@ -100,6 +100,8 @@ pub struct About {
     pub instance: String,
     /// The purpose of the instance, in a line.
     pub summary: &'static str,
+    /// The size in words.
+    pub bounds: String,
     /// The mutant that the Explorer shows, or `None` for the unmodified protocol.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mutant: Option<MutantSummary>,

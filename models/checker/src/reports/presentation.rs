@@ -32,21 +32,8 @@ pub struct Presentation {
     /// Each entry is a key on a line of its own, followed by the sentence on one or more indented
     /// lines. A lookup tries the key `MODEL: PROPERTY` first, then `PROPERTY`, then `MODEL`.
     pub reasons: &'static str,
-    /// The properties to highlight in the summary that `check` prints. With fewer than two
-    /// headlines, the whole model gets only one line.
+    /// The properties to highlight in the summary that `check` prints.
     pub headlines: Vec<Headline>,
-    /// A property that several models check, and that the summary reports in one combined line.
-    /// That line follows the results of the last such model. It is omitted if that model has fewer
-    /// than two `headlines`.
-    ///
-    /// The headline's text may contain two placeholders:
-    ///
-    /// - `{program}` is the program's name.
-    /// - `{models}` lists the models in which the property was not shown to hold. If there are
-    ///   none, it lists all the models that check the property.
-    ///
-    /// The line ends with the bounds of the last listed model.
-    pub shared: Option<Headline>,
     /// Describes the bounds of an instance, given its parameters. The default lists all parameters.
     pub bounds: fn(&Value) -> String,
     /// Like `bounds`, but describes only the main bounds, for the summary. The slice always has one
@@ -68,7 +55,6 @@ impl Default for Presentation {
             titles: "",
             reasons: "",
             headlines: Vec::new(),
-            shared: None,
             bounds: all_parameters,
             largest_bounds: None,
             headline_instances: Vec::new(),
@@ -127,15 +113,13 @@ fn all_parameters(parameters: &Value) -> String {
     }
 }
 
-/// A property that the summary highlights. The summary marks it ✓ or ✗ according to the result of
-/// the check, even if another result was expected.
+/// A property that the summary highlights. The summary confirms it only if all its instances
+/// pass.
 #[derive(Clone, Copy, Debug)]
 pub struct Headline {
     pub(crate) property: &'static str,
-    #[doc(hidden)]
-    pub text: &'static str,
-    #[doc(hidden)]
-    pub instance: Option<&'static str>,
+    pub(crate) text: &'static str,
+    pub(crate) instance: Option<&'static str>,
     pub(crate) expected: bool,
     pub(crate) bounds_of: Option<&'static str>,
 }
@@ -178,12 +162,5 @@ impl Headline {
             expected: false,
             ..Self::holds_in(property, instance, text)
         }
-    }
-
-    /// Returns the headline's property, and the instance whose bounds it shows (if it names one).
-    /// Returns `None` if the property is expected to be violated.
-    #[doc(hidden)]
-    pub fn example(&self) -> Option<(&'static str, Option<&'static str>)> {
-        (self.expected).then_some((self.property, self.bounds_of.or(self.instance)))
     }
 }

@@ -1,7 +1,6 @@
 //! The results of checks as data. The command line prints them as JSON lines or as tables.
 
 use std::fmt::Debug;
-use std::slice;
 use std::sync::atomic::Ordering;
 
 pub use quorate_engine::check::Stop;
@@ -20,7 +19,7 @@ use crate::properties::{Answer, End, Exploration, Panic, Parts, Run, Strength, V
 use crate::search::actors::Walked;
 use crate::search::{Engine, Settings};
 
-const DECLARED: &str = "The model declares that this property fails.";
+pub(crate) const DECLARED: &str = "The model declares that this property fails.";
 const TO_BOUND: &str = "This run uses up a bound of the model before it reaches the goal:";
 
 /// The name of the verdict that `--engine stateright` adds to a report, of the kind "reduction".
@@ -30,6 +29,14 @@ pub const SAME_STATES: &str = "Stateright and Quorate reach the same states";
 /// The name of the verdict that `--confirm-liveness` adds.
 #[doc(hidden)]
 pub const SAME_WORST_CASES: &str = "Stateright and Quorate find the same worst cases";
+
+/// The reason of a violated assertion on each step.
+#[doc(hidden)]
+pub const ASSERTION_FAILS: &str = "The last step violates this assertion.";
+
+/// Begins the message with which an actor reports a violated assertion to the history.
+#[doc(hidden)]
+pub const ASSERTION_MESSAGE: &str = "a violation of";
 
 /// The verdicts on the assumptions of a search with subsumption, and of one that also merges states.
 const SUBSUMES: &str = "no guard or invariant depends on a message's absence";
@@ -135,9 +142,6 @@ pub struct Report {
     /// The properties that are undecided for a cause which their verdicts name.
     #[serde(skip)]
     pub(crate) refused: Vec<&'static str>,
-    /// The length of the counterexample to the property that a mutant must violate.
-    #[serde(skip)]
-    steps: Option<usize>,
 }
 
 fn with_liveness_checked<S: Serializer>(all: &[PropertyReport], to: S) -> Result<S::Ok, S::Error> {
@@ -373,7 +377,6 @@ pub struct MutantReport {
     /// The duration of the search, in seconds.
     pub seconds: f64,
     /// A one-line description of the injected bug.
-    #[serde(skip)]
     pub summary: &'static str,
     /// True if the search visited every state or if it found the violation.
     #[serde(skip)]
@@ -482,6 +485,11 @@ impl Report {
         self.exhausted || self.stopped.is_some_and(Stop::is_requested)
     }
 
+    /// Whether the model has a liveness property that this search has checked.
+    pub(crate) fn has_liveness(&self) -> bool {
+        self.properties.iter().any(|it| is_liveness(it.kind))
+    }
+
     /// Whether the search stopped at a limit, which a smaller model or a higher limit may avoid.
     #[doc(hidden)]
     pub fn has_reached_limit(&self) -> bool {
@@ -507,42 +515,6 @@ impl Report {
         self.panic.is_some() || self.properties.iter().any(is_bug)
     }
 
-    #[doc(hidden)]
-    pub fn has_liveness(&self) -> bool {
-        self.properties.iter().any(|it| is_liveness(it.kind))
-    }
-
-    /// The command-line arguments that select this model, this instance and its overridden
-    /// parameters.
-    #[doc(hidden)]
-    pub fn arguments(&self) -> Vec<String> {
-        // `self.instance` is the instance's name, followed by the user's flags or by `name=value`
-        // for each override.
-        let (instance, changes) = self
-            .instance
-            .split_once(' ')
-            .unwrap_or((&self.instance, ""));
-        let named = [self.model, "--instance", instance].map(str::to_owned);
-        let words = changes.split(' ');
-        if changes.starts_with("--") {
-            return named.into_iter().chain(words.map(str::to_owned)).collect();
-        }
-        let changed = words.filter_map(|word| Some(word.split_once('=')?.0));
-        let flags = changed.flat_map(|name| {
-            let values = match &self.parameters[name] {
-                Value::Array(values) => &values[..],
-                value => slice::from_ref(value),
-            };
-            let flag = format!("--{}", name.replace('_', "-"));
-            let texts = values.iter().map(|value| match value {
-                Value::String(text) => text.clone(),
-                other => other.to_string(),
-            });
-            texts.flat_map(move |text| [flag.clone(), text])
-        });
-        named.into_iter().chain(flags).collect()
-    }
-
     /// The result for `mutant`, whose model this report is about.
     #[doc(hidden)]
     pub fn into_mutant(self, mutant: &MutantSummary) -> MutantReport {
@@ -551,10 +523,7 @@ impl Report {
         let (holds, counterexample, reason, address) = verdict
             .map(|it| (it.holds, it.counterexample, it.reason, it.address))
             .unwrap_or_default();
-        // `self.steps` is set only if the search itself found the counterexample. Some checks, such
-        // as a reduction's soundness check, add a counterexample to the report afterwards. Count
-        // the steps of the reported counterexample as a fallback.
-        let described_steps = counterexample.as_ref().map(|run| run.steps.len());
+        let steps = counterexample.as_ref().map(|run| run.steps.len());
         let fails_assertion = (self.panic.as_ref().zip(mutant.assertion()))
             .is_some_and(|(panic, message)| panic.message.contains(message));
         MutantReport {
@@ -566,7 +535,7 @@ impl Report {
             // state unreachable, and that failure has no counterexample.
             found: holds == Some(false) || fails_assertion,
             panic: self.panic,
-            steps: self.steps.or(described_steps),
+            steps,
             seconds: self.seconds,
             summary: mutant.summary,
             // A finished search can still leave the property undecided: a run may have hit a bound
@@ -590,13 +559,11 @@ impl Report {
 /// The methods that build a report.
 #[doc(hidden)]
 impl Report {
-    /// Turns a search's result into a report. `describe` formats a run. If `only` names a property,
-    /// the report omits all other verdicts.
+    /// Turns a search's result into a report. `describe` formats a run.
     pub(crate) fn new<M: Model<State: PartialEq, Action: Clone + Debug + PartialEq>>(
         (name, instance, parameters): Named,
         (model, properties, fairness): Parts<'_, M>,
         exploration: &Exploration<M>,
-        only: Option<&str>,
         describe: impl Fn(&M, &Run<M>) -> RunReport,
     ) -> Self {
         let names = properties.iter().map(|property| property.name);
@@ -607,8 +574,6 @@ impl Report {
             title: assumption.name,
         });
         let verdicts = exploration.verdicts.iter();
-        let verdicts = verdicts.filter(|it| only.is_none_or(|name| name == it.property.name));
-        let violation = only.and_then(|name| exploration.verdict(name)?.counterexample());
         let (progress, panic) = (exploration.progress, exploration.panic.as_ref());
         Self {
             model: name,
@@ -629,7 +594,6 @@ impl Report {
                 .map(|it| PropertyReport::of(it, model, &describe))
                 .collect(),
             unchecked: unchecked.collect(),
-            steps: violation.map(|run| run.steps.len()),
             ..Self::default()
         }
     }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use quorate::consistency::{Budget, Consistency, Least};
 use quorate_checker::cli::Format;
-use quorate_checker::cli::layout::write_file;
+use quorate_checker::cli::write_file;
 
 use super::inputs::Inputs;
 use super::question::Question;

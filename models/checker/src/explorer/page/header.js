@@ -50,13 +50,11 @@ async function showChoices() {
 }
 
 function showSubject() {
-  const { model, instance, summary, mutant } = page.subject.about;
+  const { model, instance, summary, bounds, mutant } = page.subject.about;
   const name = `${model}, ${mutant ? `mutant ${mutant.mutant}` : instance}`;
   document.title = `${name} – Explorer`;
   fill($("name"), name);
-  // The name lists any changed parameters, and the summary may then be false.
-  const isChanged = instance.includes("=") || instance.includes(" --");
-  fill($("about"), mutant ? `Bug: ${mutant.summary}. Instance: ${instance}.` : !isChanged && summary);
+  fill($("about"), mutant ? `Bug: ${mutant.summary}. Size: ${bounds}.` : summary || bounds);
   attempt(showChoices)();
 }
 
@@ -70,7 +68,9 @@ modelChoice.onchange = () => {
   const card = cards.find(({ model }) => model === modelChoice.value);
   if (card) visit(`?${card.query}`);
 };
-subjectChoice.onchange = () => subjectChoice.value
-  && visit(`?model=${encodeURIComponent(page.subject.about.model)}&${subjectChoice.value}`);
+subjectChoice.onchange = () => {
+  const card = cards.find(({ model }) => model === page.subject.about.model);
+  if (card && subjectChoice.value) visit(`?${card.query}&${subjectChoice.value}`);
+};
 subscribe("subject", showSubject);
 subscribe("run", showLinks);

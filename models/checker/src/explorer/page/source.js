@@ -24,7 +24,7 @@ export function apiUrl(route, selection, parameters = {}) {
  */
 export const runUrl = (route, selection, { numbers, cycle }) => apiUrl(`${route}/${numbers.join("/")}`, selection, { cycle });
 
-/** The error for a link that an Explorer with other flags has made. */
+/** The error for a link that a program with other rules has made. */
 class ForeignLink extends Error {}
 
 /**
@@ -114,11 +114,11 @@ export function sharedStates(run, own, other) {
 /** Makes the address name its model and size, so that a copy of it opens no other model. */
 export async function nameModel() {
   const given = new URLSearchParams(location.search);
-  if (given.has("model") || given.has("explore")) return;
+  if (given.has("model")) return;
   const { query } = await ask("/api/front");
   // An instance, a mutant or a parameter refers to the model on the command line.
   const isNamed = given.has("instance") || given.has("mutant");
-  const named = new URLSearchParams([...new URLSearchParams(query ?? "")].filter(([key]) => key === "model" || !isNamed));
+  const named = new URLSearchParams([...new URLSearchParams(query ?? "")].filter(([key]) => ["model", "variant"].includes(key) || !isNamed));
   for (const [key, value] of new URLSearchParams(location.search)) named.set(key, value);
   named.delete("front");
   if (query) history.replaceState(null, "", `?${named}${location.hash}`);

@@ -5,7 +5,7 @@ export const page = {
   selection: /** @type {string | null} */ (null),
   /** The whole query, with its question mark. The URL's differs while another model loads. */
   query: "",
-  subject: /** @type {Subject} */ ({ about: { model: "", instance: "", summary: "" }, claims: [] }),
+  subject: /** @type {Subject} */ ({ about: { model: "", instance: "", summary: "", bounds: "" }, claims: [] }),
   parameters: /** @type {ModelParameters | null} */ (null),
   search: /** @type {Search | null} */ (null),
   tour: /** @type {Tour | null} */ (null),

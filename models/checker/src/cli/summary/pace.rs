@@ -1,0 +1,54 @@
+//! Decides how long the default run goes on after a violation. The bug that has caused it can make
+//! other checks endless, for example by letting a log grow forever.
+
+use std::time::Duration;
+
+use crate::families::checks::Row;
+
+/// A check may take this many times as long as usual, and one more second.
+const TOLERANCE: f32 = 2.0;
+
+/// The estimate of the machine's speed begins as if checks of this many seconds had taken exactly
+/// their listed time. A few short checks then cannot distort it.
+const FIRST_SECONDS: f32 = 2.0;
+
+/// Estimates the usual times of checks on this machine, from those that have passed.
+#[derive(Clone, Debug)]
+pub struct Pace {
+    /// The listed seconds of the whole run, for each check that runs at a time.
+    run_seconds: f32,
+    /// The listed seconds of the checks that have passed.
+    listed_seconds: f32,
+    /// The seconds that those checks have taken.
+    measured_seconds: f32,
+}
+
+impl Pace {
+    /// The pace of a run that checks `lanes` of its `rows` at a time.
+    pub fn new(rows: &[Row], lanes: usize) -> Self {
+        let seconds: f32 = rows.iter().filter_map(|row| row.seconds).sum();
+        Self {
+            run_seconds: seconds / lanes as f32,
+            listed_seconds: FIRST_SECONDS,
+            measured_seconds: FIRST_SECONDS,
+        }
+    }
+
+    /// Notes that the check of `row` has passed in the time `elapsed`.
+    pub fn note_pass(&mut self, row: &Row, elapsed: Duration) {
+        if let Some(seconds) = row.seconds {
+            self.listed_seconds += seconds;
+            self.measured_seconds += elapsed.as_secs_f32();
+        }
+    }
+
+    /// Whether a check that has taken `elapsed` should stop, if the run has taken `run_elapsed`.
+    pub fn is_overdue(&self, row: &Row, elapsed: Duration, run_elapsed: Duration) -> bool {
+        let Some(seconds) = row.seconds else {
+            return false;
+        };
+        let factor = self.measured_seconds / self.listed_seconds;
+        elapsed.as_secs_f32() > TOLERANCE * factor * seconds + 1.0
+            || run_elapsed.as_secs_f32() >= factor * self.run_seconds
+    }
+}
