@@ -16,7 +16,6 @@ mod help;
 mod mutants;
 mod one_model;
 mod own_rules;
-mod pace;
 mod pairs;
 mod reports;
 mod sample;

@@ -4,7 +4,6 @@ use std::num::NonZeroU16;
 use std::time::Duration;
 
 use itertools::Itertools;
-use quorate_checker::cli::sample::rounded;
 use quorate_checker::report::Outcome;
 use quorate_checker::{
     Beginning, Condition, Liveness, ModelCheck, PartialSynchrony, Property, Running, SampleReport,
@@ -464,13 +463,6 @@ fn a_sample_names_the_expectations_and_quantiles_that_it_does_not_test() {
         ]);
     let error = sample(some_actor_finishes().tolerating(1, 0..0)).unwrap_err();
     error.0.assert_contains("names no actor");
-}
-
-#[test]
-fn a_time_below_a_millisecond_keeps_three_digits() {
-    let nanoseconds = [0, 7, 12_345, 250_000, 999_999, 150_400_000];
-    let printed = nanoseconds.map(|it| rounded(Some(Duration::from_nanos(it))));
-    assert_eq!(printed, ["0", "0.000007", "0.0123", "0.25", "1", "150"]);
 }
 
 #[test]

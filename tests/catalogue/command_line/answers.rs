@@ -145,7 +145,7 @@ fn every_expected_violation_of_an_instance_has_a_reason() {
         let (presentation, flags) = (model.presentation(), no_flags(*model));
         for listed in model.instances() {
             let opened = model
-                .open(Subject::Instance(listed.instance), &flags)
+                .open(&model.selection().in_instance(listed.instance))
                 .unwrap();
             for property in opened.exhibit.claims().iter().filter(|it| !it.expected) {
                 let reason = presentation.reason(model.name(), property.name);

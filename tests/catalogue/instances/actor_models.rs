@@ -1,7 +1,7 @@
 //! Three-phase commit, the replicated objects, the sketches and the ledger as Stateright actor models.
 
 use itertools::Itertools;
-use quorate_checker::cli::output::evidence;
+use quorate_checker::cli::evidence;
 use quorate_checker::entry::parsed_flags;
 use quorate_checker::report::{Outcome, Report};
 use quorate_checker::{Engine, Settings};

@@ -61,7 +61,7 @@ fn a_flag_changes_its_own_parameter_and_no_other() {
 fn the_parameters_of_every_instance_make_sense() {
     for model in MODELS {
         for listed in model.instances() {
-            let opened = model.open(Subject::Instance(listed.instance), &no_flags(*model));
+            let opened = model.open(&model.selection().in_instance(listed.instance));
             assert_eq!(
                 opened.err().map(|it| it.0),
                 None,

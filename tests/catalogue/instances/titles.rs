@@ -21,7 +21,7 @@ fn every_property_of_every_instance_and_mutant_has_a_title_of_its_own() {
             names.extend(model.mutants().iter().map(|it| it.breaks));
         }
         for listed in instances {
-            let opened = model.open(Subject::Instance(listed.instance), &flags);
+            let opened = model.open(&model.selection().in_instance(listed.instance));
             names.extend(opened.unwrap().exhibit.claims().iter().map(|it| it.name));
         }
         // So have the assertions, which belong to the actor models.

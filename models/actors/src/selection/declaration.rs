@@ -31,7 +31,7 @@ pub struct Declaration {
     /// The long names of the flags that `-h` lists. `--help` lists all.
     pub common_flags: &'static [&'static str],
     /// Reads the flags of the size.
-    pub size: fn(&ArgMatches, &Choice) -> Result<Box<dyn Size>, UsageError>,
+    pub size: ReadSize,
     /// The planted bugs.
     pub mutants: fn() -> Vec<Planted>,
     pub checks: fn() -> DefaultChecks,
@@ -39,6 +39,8 @@ pub struct Declaration {
     /// Set if each seed of `simulate` draws a model of its own.
     pub draw: Option<Draw>,
 }
+
+pub type ReadSize = fn(&ArgMatches, &Choice) -> Result<Box<dyn Size>, UsageError>;
 
 /// Draws the model of a seed, with the given number of servers if there is one.
 pub type Draw = fn(u64, Option<u8>, &Choice) -> Result<Drawn, UsageError>;

@@ -126,7 +126,7 @@ impl AddedCommand for AtlasCommand {
                 if let Some(claim) = failed_premises(report).first() {
                     let (title, arguments) = (
                         super::presented::plain().title(claim),
-                        report.arguments().join(" "),
+                        super::atlas_table::arguments(report).join(" "),
                     );
                     tell!(
                         "error: cannot compute the atlas, because \"{title}\" is violated\n\
@@ -143,7 +143,7 @@ impl AddedCommand for AtlasCommand {
                 )
             };
             match format {
-                Format::Table => tables(std::slice::from_ref(&table)),
+                Format::Table => print_tables(std::slice::from_ref(&table)),
                 Format::Json => table.objects.iter().for_each(|object| print(object)),
             }
             atlas.push((table, reports));

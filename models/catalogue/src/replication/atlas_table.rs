@@ -317,7 +317,7 @@ pub fn table(heading: String, checked: &[Checked<'_>]) -> AddedTable {
                 .map(|promise| (promise.name(), "defined only for read/write registers"))
                 .collect(),
             not_defined: names(not_defined),
-            explore: report.arguments(),
+            explore: arguments(report),
             runs: report
                 .properties
                 .iter()
@@ -368,4 +368,17 @@ struct Line<'a> {
     explore: Vec<String>,
     /// For each violated guarantee, a link that opens a counterexample in the Explorer.
     runs: BTreeMap<&'static str, &'a str>,
+}
+
+/// The arguments that select the model, the instance and the overridden parameters of `report`.
+pub(super) fn arguments(report: &Report) -> Vec<String> {
+    // The instance's name is followed by `name=value` for each override.
+    let mut words = report.instance.split(' ');
+    let instance = words.next().unwrap_or_default();
+    let mut arguments = Vec::from([report.model, "--instance", instance].map(str::to_owned));
+    for (name, value) in words.filter_map(|word| word.split_once('=')) {
+        arguments.push(format!("--{}", name.replace('_', "-")));
+        arguments.push(value.trim_matches('"').to_owned());
+    }
+    arguments
 }

@@ -1,6 +1,7 @@
 //! A command of the checker, with its parsed arguments.
 
 use std::ffi::OsString;
+use std::num::NonZeroU16;
 
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Command};
@@ -46,7 +47,11 @@ impl Invocation {
         selection.flags = match (entry, verb.purpose()) {
             (Some(entry), Some(purpose)) => {
                 let known = entry.flags(purpose, Command::new(""));
-                Flags::given(known.get_arguments(), &matches)
+                let own = known.get_arguments();
+                Flags::given(
+                    own.filter(|it| !syntax::is_hidden_by(purpose, it)),
+                    &matches,
+                )
             }
             (None, Some(_)) => Flags::given(&syntax::shared_flags(line), &matches),
             (_, None) => Flags::default(),
@@ -112,7 +117,7 @@ impl Invocation {
             }
         }
         let (wanted, threads) = (self.value("threads"), self.options.limits.threads);
-        if wanted.is_some_and(|it: &std::num::NonZeroU16| usize::from(it.get()) > threads) {
+        if wanted.is_some_and(|it: &NonZeroU16| usize::from(it.get()) > threads) {
             tell!("note: the limit on the address space lowers --threads to {threads}");
         }
     }

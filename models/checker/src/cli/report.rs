@@ -33,6 +33,11 @@ fn lines(text: &str) -> impl Iterator<Item = String> {
     lines.flat_map(|line| wrap(&line, 80 - INDENT))
 }
 
+/// Wraps a text at any space.
+fn sentence(text: &str) -> impl Iterator<Item = String> {
+    wrap(text, 80 - INDENT).into_iter()
+}
+
 pub fn item(label: &str, text: &str) {
     labelled(&format!("{label:<11}"), lines(text));
 }
@@ -158,7 +163,7 @@ impl Printed<'_> {
         if unexpected.any(|it| it.counterexample.is_some()) && !self.label.notation.is_empty() {
             let in_flight = self.is_verbose.then_some(&IN_FLIGHT);
             for line in self.label.notation.iter().chain(in_flight) {
-                labelled("notation   ", wrap(line, 80 - INDENT).into_iter());
+                labelled("notation   ", sentence(line));
             }
         }
         if let Some(panic) = &self.report.panic {
@@ -198,12 +203,17 @@ impl Printed<'_> {
         } else {
             kind(property)
         };
-        labelled(&format!("{mark} {kind:<9}"), lines(&text));
+        let label = format!("{mark} {kind:<9}");
+        if property.title == property.name {
+            labelled(&label, lines(&text));
+        } else {
+            labelled(&label, sentence(&text));
+        }
     }
 
     fn print_evidence<'p>(&self, property: &'p PropertyReport, printed: &mut PrintedRuns<'p>) {
         if let Some(why) = property.why_expected.as_ref().filter(|it| *it != DECLARED) {
-            detail(why);
+            sentence(why).for_each(|line| detail(&line));
         }
         let Some(run) = &property.counterexample else {
             explanation(property).iter().for_each(|line| detail(line));

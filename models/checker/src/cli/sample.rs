@@ -258,3 +258,15 @@ pub fn run(invocation: &Invocation, entry: &dyn Entry) -> Result<Outcome, UsageE
         Settings::default(),
     )
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_time_below_a_millisecond_keeps_three_digits() {
+        let nanoseconds = [0, 7, 12_345, 250_000, 999_999, 150_400_000];
+        let printed = nanoseconds.map(|it| rounded(Some(Duration::from_nanos(it))));
+        assert_eq!(printed, ["0", "0.000007", "0.0123", "0.25", "1", "150"]);
+    }
+}

@@ -30,6 +30,7 @@ pub fn program(line: &CommandLine) -> Command {
     let mut examples = examples_of(line, Verb::Check, None);
     if !examples.is_empty() {
         examples.insert(0, (String::new(), "slow; runs all default checks"));
+        examples.truncate(3);
     }
     let mut program = Command::new(line.name)
         .bin_name(line.name)
@@ -118,6 +119,16 @@ fn of_model(entry: &dyn Entry, purpose: Purpose) -> Command {
     command
 }
 
+/// Whether a command has a flag that takes the place of a model's `flag`.
+pub fn is_hidden_by(purpose: Purpose, flag: &Arg) -> bool {
+    purpose == Purpose::Sample && has_flag(&SampleFlags::augment_args(Command::new("")), flag)
+}
+
+fn has_flag(command: &Command, flag: &Arg) -> bool {
+    let is_same = |own: &Arg| own.get_long() == flag.get_long() || own.get_id() == flag.get_id();
+    command.get_arguments().any(is_same)
+}
+
 fn without_model(line: &CommandLine, verb: Verb) -> Command {
     let mut command = Command::new("")
         .subcommands(model_names(line))
@@ -155,8 +166,7 @@ pub fn shared_flags(line: &CommandLine) -> Vec<Arg> {
 
 /// Adds `flag`, unless the command has one with the same name already.
 fn with_unless_taken(command: Command, mut flag: Arg) -> Command {
-    let is_same = |own: &Arg| own.get_long() == flag.get_long() || own.get_id() == flag.get_id();
-    if command.get_arguments().any(is_same) {
+    if has_flag(&command, &flag) {
         return command;
     }
     if (command.get_arguments()).any(|own| own.get_short() == flag.get_short()) {

@@ -153,3 +153,37 @@ fn add_walked(sum: &mut Walked, earlier: Walked) {
     sum.patience = sum.patience.max(earlier.patience);
     sum.cut_short += earlier.cut_short;
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn walk(seed: u64, goal: WalkedGoal) -> Tally {
+        let mut walked = Walked::default();
+        walked.goals.insert("served", goal);
+        let mut report = Report {
+            properties: vec![PropertyReport::new("served", "leads to", None)],
+            seeds: Seeds::of(seed, 1),
+            walked: Some(walked),
+            ..Report::default()
+        };
+        report.states.unique = 1;
+        Tally::of(Label::default(), report)
+    }
+
+    #[test]
+    fn an_unreached_goal_of_any_walk_is_undecided_and_fails_a_demand() {
+        let goal = |reached, unreached| {
+            let mut goal = WalkedGoal::default();
+            (goal.reached, goal.unreached) = (reached, unreached);
+            goal
+        };
+        let mut tally = walk(4, goal(1, 0));
+        assert_eq!(tally.outcome(Some(1)), Outcome::AsExpected);
+        tally.add(walk(5, goal(0, 1)));
+        tally.add(walk(6, goal(1, 0)));
+        assert_eq!(tally.walks(), 3);
+        assert_eq!(tally.outcome(None), Outcome::NotExhausted);
+        assert_eq!(tally.outcome(Some(1)), Outcome::NotAsExpected);
+    }
+}

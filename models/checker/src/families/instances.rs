@@ -152,7 +152,8 @@ pub const DEFAULT: &str = "default";
 /// # Errors
 ///
 /// If `instances` has no such instance.
-pub(crate) fn instance<P>(
+#[doc(hidden)]
+pub fn instance<P>(
     model: &str,
     name: &str,
     mut instances: Vec<Instance<P>>,

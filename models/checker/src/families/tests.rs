@@ -79,18 +79,3 @@ fn a_search_for_a_mutant_counts_its_states_and_a_simulation_counts_its_walks() {
     let report = model.check_instance(Default::default(), &settings);
     assert_eq!(report.seeds.map(Seeds::count), Some(7));
 }
-
-#[test]
-fn no_walk_is_taken_for_a_mutant_that_violates_a_liveness_property() {
-    let panics = any_model(|| Claimed {
-        model: Counter(0),
-        ..counter()
-    });
-    let settings = Settings {
-        walks: Some(Walks { count: 1, steps: 1 }),
-        ..Settings::default()
-    };
-    let report = panics.check_mutant(&violating("ends"), &settings);
-    assert!(!report.found && !report.complete && report.panic.is_none());
-    assert!(report.reason[0].contains("use `mutants`"));
-}

@@ -52,7 +52,7 @@ impl AddedCommand for CapCommand {
         let (objects, mutants) = attack_all()?;
         let table = cap(&objects);
         match format {
-            Format::Table => tables(std::slice::from_ref(&table)),
+            Format::Table => print_tables(std::slice::from_ref(&table)),
             Format::Json => table.objects.iter().for_each(|object| print(object)),
         }
         let all = objects.iter().chain(&mutants);
