@@ -34,10 +34,10 @@ fn check_is_the_default_and_needs_no_model_name() {
         let (status, text) = election(arguments);
         assert_eq!(status, 1, "{text}");
         let parts = [
-            "holds     safety        at most one leader",
-            "the election ends: violated",
+            "✓ safety    at most one leader",
+            "the election ends (violated)",
             "The following steps repeat forever:",
-            "node 1 sends Refuse to node 0",
+            "node 0 receives Refuse from node 1",
             "delivery on each link (weak)",
         ];
         text.assert_contains_all(&parts);
@@ -68,14 +68,14 @@ fn every_engine_counts_the_same_states_but_only_ours_checks_liveness() {
 fn simulate_says_that_it_skips_liveness() {
     let (status, text) = election("simulate --seeds 5");
     assert_eq!(status, 0);
-    text.assert_contains_all(&["Seeds: 0 to 4.", "Liveness was not checked"]);
+    text.assert_contains_all(&["seeds 0 to 4,", "not checked the election ends"]);
 }
 
 #[test]
 fn the_hints_of_a_counterexample_open_and_draw_it() {
     let (_, text) = election("check");
     let (_server, host) = explorer(after(&text, &format!("Explore: {ELECTION} ")));
-    let steps = after(&text, "/?model=election&instance=default#/steps/");
+    let steps = after(&text, "/?model=election#/steps/");
     let parts = ["node 0 receives Refuse from node 1", "in flight", "timers"];
     http::get(&host, &format!("/api/run/{steps}")).assert_contains_all(&parts);
 
@@ -122,7 +122,7 @@ fn an_undecided_search_offers_only_the_commands_that_can_help() {
 fn a_search_by_subsumption_stops_at_the_limit_on_states() {
     with_captured_output(|| {
         let check = paxos::check(paxos::Size::default(), Code::default());
-        let status = check.main_with_args(["paxos", "check", "--stop-at-states", "50"]);
+        let status = check.main_with_args(["paxos", "check", "--stop-at-states", "50", "-v"]);
         assert_eq!(status, 3.into());
     });
 }
@@ -140,7 +140,7 @@ fn a_search_of_actors_by_subsumption_is_offered_neither_merging_nor_a_depth_boun
 fn the_tip_on_the_flag_stateright_names_the_explorer_and_the_engine() {
     let (status, text) = election("check --stateright");
     assert!(status == 2 && !text.contains("similar argument"), "{text}");
-    text.assert_contains_all(&["explore --stateright", "--engine stateright-bfs"]);
+    text.assert_contains_all(&["is 'explore'", "--engine stateright"]);
 }
 
 #[test]

@@ -101,7 +101,11 @@ fn a_walk_that_gives_up_names_its_limit_and_its_seed() {
     let test =
         "limits::a_timer_beyond_a_walks_patience_leaves_it_undecided_until_it_gets_more_steps";
     let text = output_of_test(test).replace('\n', " ");
-    text.assert_contains("UNDECIDED: 1 walk gave up after 10,000 steps, first with seed 0.");
+    text.assert_contains_all(&[
+        "1 walk gave up after 10,000 steps",
+        "--seed 0 --seeds 1",
+        "UNDECIDED",
+    ]);
 }
 
 /// A counter with a timer of 10 ms, which returns to 0 after `last` if that is given.

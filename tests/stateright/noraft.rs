@@ -42,10 +42,10 @@ fn noraft_is_safe_and_live_with_three_servers_and_two_terms() {
 fn noraft_stalls_if_the_leader_of_two_removes_itself() {
     let text = report(&["removal", "2", "1"], 1);
     text.assert_contains_all(&[
-        "all running voters commit one leader's log: violated",
+        "all running voters commit one leader's log (violated)",
         "the deadline is 1,000 ms",
     ]);
-    assert!(!text.contains("violated safety"), "{text}");
+    assert!(!text.contains("✗ safety"), "{text}");
 
     // Only the removed server has the final configuration, and the other still needs its vote.
     let (_, end) = text.split_once("Final state:").expect("the run ends");

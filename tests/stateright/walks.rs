@@ -153,7 +153,7 @@ fn simulate_finds_and_shrinks_a_bug_that_needs_a_lasting_fault() {
     for variant in ["lags", "asynchronous-lags"] {
         for seed in [0, 1000, 2000] {
             let text = output(&format!("{variant} simulate --seed {seed}"), 1);
-            text.assert_contains(&format!("{CATCHES_UP}: violated"));
+            text.assert_contains(&format!("{CATCHES_UP} (violated)"));
             // The shortest run has a timeout, and one round trip for each entry.
             let steps = after(&text, "#/steps/").matches('/').count();
             assert_eq!(steps, 1 + 2 * usize::from(KEPT), "{text}");
@@ -174,10 +174,7 @@ fn a_sample_finds_that_bug_only_from_faults_and_its_seed_repeats_it() {
 #[test]
 fn the_printed_seed_repeats_the_counterexample() {
     let text = output("lags simulate --threads 3", 1);
-    let again = output(
-        &format!("lags simulate {}", after(&text, "alone, add: ")),
-        1,
-    );
+    let again = output(&format!("lags {}", after(&text, "Repeat:  log ")), 1);
     assert_eq!(after(&again, "Open:"), after(&text, "Open:"));
 }
 
@@ -191,8 +188,8 @@ fn the_hints_of_a_walk_open_it_in_both_explorers() {
     for (variant, step) in last_steps {
         let text = output(&format!("{variant} simulate"), 1);
         let (explore, run) = (after(&text, "Explore: log "), after(&text, "#/steps/"));
-        for flag in ["", " --stateright"] {
-            let words = format!("{variant} {explore}{flag} --address 127.0.0.1:0");
+        for explore in [explore, explore.trim_end_matches(" --quorate")] {
+            let words = format!("{variant} {explore} --address 127.0.0.1:0");
             let mut server = Running::watch_stdout(command(&words));
             let mut lines = std::iter::repeat_with(|| server.line());
             let line = lines.find(|line| line.contains("http://")).unwrap();
@@ -205,11 +202,11 @@ fn the_hints_of_a_walk_open_it_in_both_explorers() {
 #[test]
 fn a_missed_deadline_and_a_dead_end_are_violations() {
     output("late simulate", 1).assert_contains_all(&[
-        "the log fills: violated",
+        "the log fills (violated)",
         "deadline",
         "9 ms",
     ]);
-    output("stuck simulate", 1).assert_contains_all(&["the log fills: violated", "forever"]);
+    output("stuck simulate", 1).assert_contains_all(&["the log fills (violated)", "forever"]);
 }
 
 #[test]
@@ -227,10 +224,10 @@ fn a_panic_names_its_action() {
 fn simulate_counts_witnesses_and_goals_and_names_the_liveness_that_it_skips() {
     let words = "correct simulate --seeds 30 --steps 1";
     output(words, 0).assert_contains_all(&[
-        "Reached in 30 of 30 walks: an empty log",
-        "Not reached: a miracle",
-        "Goal reached in 30 of 30 stabilised walks, within ",
-        "Liveness was not checked, because random walks cannot decide it: a fair end\n",
+        "✓ witness   an empty log (30 of 30)",
+        "? witness   a miracle (0 of 30)",
+        "in 30 of 30 walks, within ",
+        "not checked a fair end\n",
     ]);
     let walks = &report(words, 0)["walks"];
     assert_eq!(walks["shown"], json!({"an empty log": 30}));

@@ -1,5 +1,5 @@
 //! The sizes that `cargo actors` checks, as flags of `check MODEL`. They are chosen by the bugs that
-//! they find per second. `tests/actors/` plants bugs in each. `selection/summary.rs` has the default
+//! they find per second. `tests/actors/` plants bugs in each. `protocols/*/checks.rs` has the default
 //! run.
 
 /// The default size takes much longer to show that the coordinator has lost its epoch.

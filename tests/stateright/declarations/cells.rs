@@ -108,8 +108,15 @@ impl<'a> Case<'a> {
             "note: this",
             "Liveness was not checked",
             "note: symmetry",
+            "? witness",
         ];
-        let lines = run.text.lines();
+        let unused = format!("note: {} has no effect", self.name());
+        if run.has_verdict() && run.says(&unused) {
+            return true;
+        }
+        // The items of a report continue on indented lines.
+        let text = run.text.replace("\n              ", " ");
+        let lines = text.lines().map(str::trim_start);
         let mut notes = lines.filter(|line| marks.iter().any(|mark| line.starts_with(mark)));
         run.has_verdict() && notes.any(|line| self.names.iter().any(|name| line.contains(name)))
     }
@@ -122,8 +129,7 @@ impl<'a> Case<'a> {
             self.option
         };
         let is_unknown = run.says(&format!("the compiler finds no method `{method}`"))
-            || run.says(&format!("unexpected argument '{name}'"))
-            || run.says(&format!("{name} applies only to"));
+            || run.says(&format!("unexpected argument '{name}'"));
         run.status >= 2 && (is_unknown || self.refusals.iter().any(|text| run.says(text)))
     }
 }
@@ -156,11 +162,11 @@ impl Run {
 
     /// The lines with a verdict on one of the program's own properties.
     fn verdicts(&self) -> Vec<String> {
-        let marks = ["holds ", "violated ", "undecided ", "demand: ", "≈ ", "✗ "];
-        let lines = self.text.lines();
+        let marks = ["✓ ", "✗ ", "≈ ", "? "];
+        let lines = self.text.lines().map(str::trim_start);
         lines
             .filter(|line| marks.iter().any(|mark| line.starts_with(mark)))
-            .filter(|line| !line.contains(" reduction "))
+            .filter(|line| !line.contains(" reduction ") && !line.contains(" compared "))
             .map(|line| line.split_whitespace().join(" "))
             .collect()
     }

@@ -15,14 +15,13 @@ pub(crate) struct Pair {
     pub seconds: f32,
 }
 
-static ALL: LazyLock<[(&str, Vec<Pair>); 4]> = LazyLock::new(|| {
-    [
-        ("2pc", pairs(&two_phase_commit::all())),
-        ("paxos", pairs(&paxos::all())),
-        ("raft", pairs(&logs::all::<Raft<Versioned>>())),
-        ("multi-paxos", pairs(&logs::all::<MultiPaxos<Versioned>>())),
-    ]
-});
+pub(crate) static OF_COMMIT: Pairs = LazyLock::new(|| pairs(&two_phase_commit::all()));
+pub(crate) static OF_PAXOS: Pairs = LazyLock::new(|| pairs(&paxos::all()));
+pub(crate) static OF_RAFT: Pairs = LazyLock::new(|| pairs(&logs::all::<Raft<Versioned>>()));
+pub(crate) static OF_MULTI_PAXOS: Pairs =
+    LazyLock::new(|| pairs(&logs::all::<MultiPaxos<Versioned>>()));
+
+type Pairs = LazyLock<Vec<Pair>>;
 
 /// Every pair of `features` that one model can have.
 fn pairs<P: Protocol, N: Needs>(features: &[Feature<P, N>]) -> Vec<Pair> {
@@ -42,30 +41,23 @@ fn pairs<P: Protocol, N: Needs>(features: &[Feature<P, N>]) -> Vec<Pair> {
     all
 }
 
-/// The pairs of the model with this name on the command line.
-pub(crate) fn of(model: &str) -> &'static [Pair] {
-    let found = ALL.iter().find(|(own, _)| *own == model);
-    found.map_or(&[], |(_, pairs)| pairs)
-}
-
 /// The flags of the pair with these `names`, such as `"reads,snapshots"`.
-fn size(model: &str, names: &str) -> &'static str {
-    let found = of(model)
-        .iter()
-        .find(|pair| names.split(',').eq(pair.names));
-    let pair = found.unwrap_or_else(|| panic!("{model} has no pair {names}"));
-    &pair.flags
+fn size(pairs: &'static [Pair], names: &str) -> &'static str {
+    let found = pairs.iter().find(|pair| names.split(',').eq(pair.names));
+    &found
+        .unwrap_or_else(|| panic!("there is no pair {names}"))
+        .flags
 }
 
 pub(crate) fn of_commit(names: &str) -> &'static str {
-    size("2pc", names)
+    size(&OF_COMMIT, names)
 }
 
 pub(crate) fn of_paxos(names: &str) -> &'static str {
-    size("paxos", names)
+    size(&OF_PAXOS, names)
 }
 
 /// Multi-Paxos has the sizes of Raft, except for those that change members.
 pub(crate) fn of_logs(names: &str) -> &'static str {
-    size("raft", names)
+    size(&OF_RAFT, names)
 }

@@ -12,7 +12,7 @@ use crate::families::sections::Sections;
 use crate::reports::listed::InstanceSummary;
 
 /// The maximum width of the name column. A longer name overflows without affecting other rows.
-const NAME_WIDTH_MAX: usize = 18;
+const NAME_WIDTH_MAX: usize = 26;
 
 /// Prints one line for each item: its name, and as much of its summary as fits.
 fn items(items: &[(String, &str)]) {

@@ -132,8 +132,8 @@ impl Printed<'_> {
         if report.outcome() == Outcome::NotAsExpected {
             self.print_undecided();
         }
-        // A counterexample stands whatever else the search has assumed.
-        if self.is_verbose || !report.shows_bug() {
+        // If the search has stopped at a counterexample, nothing else depends on its assumptions.
+        if self.is_verbose || !report.shows_bug() || !self.label.fails_fast {
             self.print_unchecked();
             self.print_assumptions();
         }
@@ -186,28 +186,32 @@ impl Printed<'_> {
             || property.holds.is_some() && !self.label.fails_fast && self.report.seeds.is_none()
     }
 
-    /// Prints the verdict that the properties of `alike` share.
+    /// Prints the verdict that the properties of `alike` share. A title is a sentence, so it gets a
+    /// line of its own.
     fn print_verdict(&self, alike: &[&PropertyReport]) {
-        let (property, titles) = (alike[0], alike.iter().map(|it| it.title).collect_vec());
-        let mut text = if kind(property) == "safety" {
-            safety_in_words(self.label, &titles, self.is_verbose)
-        } else {
-            titles.join("; ")
-        };
-        let (mark, word) = verdict(property);
-        if let Some(word) = word {
-            text += &format!(" ({word})");
-        }
-        let kind = if is_comparison(property) {
+        let (mark, word) = verdict(alike[0]);
+        let kind = if is_comparison(alike[0]) {
             "compared"
         } else {
-            kind(property)
+            kind(alike[0])
         };
         let label = format!("{mark} {kind:<9}");
-        if property.title == property.name {
-            labelled(&label, lines(&text));
+        let remark = word.map_or(String::new(), |word| format!(" ({word})"));
+        let mut names = Vec::new();
+        for property in alike {
+            if property.title == property.name {
+                names.push(property.name);
+            } else {
+                labelled(&label, sentence(&format!("{}{remark}", property.title)));
+            }
+        }
+        let text = if kind == "safety" {
+            safety_in_words(self.label, &names, self.is_verbose)
         } else {
-            labelled(&label, sentence(&text));
+            names.join("; ")
+        };
+        if !names.is_empty() {
+            labelled(&label, lines(&(text + &remark)));
         }
     }
 
@@ -303,7 +307,9 @@ impl Printed<'_> {
     }
 
     fn print_fairness(&self) {
-        if !self.report.has_liveness() || self.label.environment.is_some() {
+        // A counterexample to liveness lists the fairness itself.
+        let is_listed = self.report.shows_bug() || self.label.environment.is_some();
+        if !self.report.has_liveness() || is_listed {
             return;
         }
         for assumption in &self.report.fairness {
@@ -329,13 +335,12 @@ fn is_comparison(property: &PropertyReport) -> bool {
     [SAME_STATES, SAME_WORST_CASES].contains(&property.name)
 }
 
-/// Whether a verdict can share its line with others. A title is a sentence, so it cannot.
+/// Whether a verdict can share its line with others.
 fn is_plain(property: &PropertyReport) -> bool {
     let has_time = property.holds.is_some() && kind(property) == "liveness";
     property.holds != Some(false)
         && !property.vacuous
         && property.expected
         && !has_time
-        && property.title == property.name
         && kind(property) != "reduction"
 }

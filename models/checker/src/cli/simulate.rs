@@ -166,6 +166,12 @@ impl Simulated {
         if let Some(operations) = tally.operations() {
             line["operations"] = operations.into();
         }
+        for (event, count) in tally.counts() {
+            line["walks"]["shown"][event] = count.into();
+        }
+        if tally.disks.len() > 1 {
+            line["disks"] = tally.disks.keys().join("; or ").into();
+        }
         json(&line);
     }
 

@@ -210,7 +210,7 @@ fn conclude(invocation: &Invocation, searched: &[Searched]) -> Outcome {
     if !options.properties.is_empty() {
         paragraph("Only the selected properties were checked.");
     } else if status == Outcome::AsExpected && !reports.iter().any(|it| it.has_liveness()) {
-        paragraph(without_liveness(invocation));
+        paragraph(without_liveness(invocation, &reports));
     }
     if is_missed {
         conclusion::print_sentence(status, MISSED);
@@ -227,13 +227,19 @@ fn conclude(invocation: &Invocation, searched: &[Searched]) -> Outcome {
     status
 }
 
-fn without_liveness(invocation: &Invocation) -> &'static str {
+fn without_liveness(invocation: &Invocation, reports: &[&Report]) -> &'static str {
     let (options, selection) = (&invocation.options, &invocation.selection);
     let can_add = |entry: &dyn Entry| {
         !entry.liveness_assumptions(selection).is_empty()
             && for_liveness(entry, selection).is_ok_and(|added| !added.is_empty())
     };
-    if options.has_own_engine() && !options.only_safety && invocation.entry.is_some_and(can_add) {
+    if options.only_safety {
+        "Liveness was not checked."
+    } else if !options.has_own_engine() {
+        "Liveness was not checked by this engine."
+    } else if reports.iter().any(|it| it.rounds.is_some()) {
+        "Liveness was not checked, because --rounds checks only safety."
+    } else if invocation.entry.is_some_and(can_add) {
         "Liveness was not checked. Add --liveness to check it."
     } else {
         "Liveness was not checked."

@@ -12,7 +12,7 @@ use crate::tell;
 
 /// Some properties are expected to be violated. Their violations are announced only once the search
 /// has run this long. A shorter search leaves them to the final report.
-const LONG: Duration = Duration::from_secs(1);
+const LONG: Duration = Duration::from_secs(3);
 
 pub struct Violations<'a> {
     presentation: &'a Presentation,
@@ -48,7 +48,7 @@ impl<'a> Violations<'a> {
         let mut known = lock(&self.known);
         for (property, is_due) in known.iter_mut().filter(|_| progress.elapsed >= LONG) {
             if std::mem::take(is_due) {
-                self.print(property, "violated (expected)");
+                self.print(property, "expected");
             }
         }
     }
@@ -71,6 +71,6 @@ impl<'a> Violations<'a> {
 
     fn print(&self, property: &str, verdict: &str) {
         let title = self.presentation.title(property);
-        print_between(|| tell!("{}: {verdict}: {title}", self.what));
+        print_between(|| tell!("{}: ✗ {title} ({verdict})", self.what));
     }
 }

@@ -76,13 +76,18 @@ impl UsageError {
             .map(|other| (strsim::jaro_winkler(name, other), *other));
         let alike = likeness.filter(|(likeness, _)| *likeness >= LIKENESS_MIN);
         let nearest = alike.max_by(|(one, _), (other, _)| one.total_cmp(other));
+        let command = if what == "model" {
+            "list"
+        } else {
+            "list MODEL"
+        };
         let hint = match nearest {
             _ if known.is_empty() => "there are none".to_owned(),
             _ if known.len() <= LISTED_MAX => format!("the known ones are: {}", known.join(", ")),
             Some((_, nearest)) => {
-                format!("did you mean '{nearest}'? `list MODEL` prints the names")
+                format!("did you mean '{nearest}'? `{command}` prints the names")
             }
-            None => "`list MODEL` prints the names".to_owned(),
+            None => format!("`{command}` prints the names"),
         };
         Self(format!("unknown {what}: '{name}'; {hint}"))
     }

@@ -126,7 +126,7 @@ fn at_other_sizes() -> Vec<Line> {
             "As real nodes run it, it keeps a leader if any one link stays broken.",
             ROWS.searches(&sizes::BROKEN_BALLOTS, 0.2),
         ),
-        ROWS.pairs(pairs::of(ROWS.0)),
+        ROWS.pairs(&pairs::OF_MULTI_PAXOS),
         Line::new(
             '≈',
             "Random runs, which are no proof, pass with more servers and slow links.",

@@ -27,7 +27,7 @@ pub fn all() -> DefaultChecks {
                     ROWS.by(Method::SafetySearch, sizes::TWO_LEARNERS, 0.2),
                 ],
             ),
-            ROWS.pairs(pairs::of(ROWS.0)),
+            ROWS.pairs(&pairs::OF_PAXOS),
             Line::new(
                 '≈',
                 "Random runs with delays, which are no proof, decide in time.",

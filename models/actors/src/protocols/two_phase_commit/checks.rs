@@ -22,7 +22,7 @@ pub fn all() -> DefaultChecks {
                     ROWS.search(sizes::THREE_TRANSACTIONS, 0.3),
                 ],
             ),
-            ROWS.pairs(pairs::of(ROWS.0)),
+            ROWS.pairs(&pairs::OF_COMMIT),
             Line::new(
                 '≈',
                 "Random runs with delays, which are no proof, finish in time.",

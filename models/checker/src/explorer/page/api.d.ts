@@ -66,7 +66,7 @@ type Played = { actions: number[]; halt: "violation" | "idle" | null };
 type Property = { name: string; title: string; kind: string; expected: boolean };
 type Mutant = { mutant: string; summary: string; breaks: string; breaks_title: string };
 type Subject = {
-  about: { model: string; instance: string; summary: string; mutant?: Mutant };
+  about: { model: string; instance: string; summary: string; bounds: string; mutant?: Mutant };
   claims: Property[];
   notes?: { notation: string[]; assumptions: string[] };
 };
