@@ -44,10 +44,10 @@ fn the_finished_model_passes_with_the_timeout_that_a_node_uses() {
     let (status, printed) = status_and_text(model.arg("check"));
     assert_eq!(status, 0, "{printed}");
     printed.assert_contains_all(&[
-        "acknowledged numbers survive",
+        "✓ safety    acknowledged numbers survive",
         "before and after stabilisation",
-        "Assumption: a crash loses the writes that are not synced yet",
-        "all nodes agree: holds\n  within 100 ms",
+        "assumption  a crash loses the writes that are not synced yet",
+        "✓ liveness  all nodes agree\n              within 100 ms",
     ]);
 }
 

@@ -3,7 +3,7 @@
 use quorate_test_support::{Running, Text};
 use serde_json::Value;
 
-use crate::{exits_with, report, run};
+use crate::{exits_with, misses, report, run};
 
 fn properties(report: &Value) -> impl Iterator<Item = &Value> {
     report["properties"].as_array().unwrap().iter()
@@ -162,13 +162,6 @@ fn both_liveness_properties_can_fail_with_five_servers() {
 }
 
 #[test]
-fn a_search_that_reaches_its_limit_is_undecided() {
-    let text = exits_with(3, "check raft --terms 9 --memory 1");
-    text.assert_contains("UNDECIDED");
-    text.assert_lacks("✓ safety");
-}
-
-#[test]
 fn the_full_search_gives_the_same_verdicts() {
     let verdicts = |arguments: &str| {
         let report = report(arguments).1;
@@ -246,7 +239,7 @@ fn a_part_of_a_name_selects_a_property_and_overrides_that_of_a_mutant() {
     let (status, names) = checked(&format!(
         "{model} --mutant never-resends --property agreement"
     ));
-    assert_eq!((status, names.join(" ")), (0, "agreement".into()));
+    assert_eq!((status, names.join(" ")), (3, "agreement".into()));
 }
 
 #[test]
@@ -267,7 +260,10 @@ fn an_interrupted_check_reports_and_is_undecided() {
     check.line();
     let (status, text) = check.interrupt();
     assert_eq!(status.code(), Some(3), "{text}");
-    assert!(text.contains("Interrupted: 0 of 1 model decided"), "{text}");
+    assert!(
+        text.contains("Interrupted: 0 of 1 search decided"),
+        "{text}"
+    );
 }
 
 #[test]
@@ -279,7 +275,7 @@ fn a_history_names_its_servers() {
 
 #[test]
 fn a_flag_overrides_the_size_of_a_mutant_and_figure_8_needs_four_terms() {
-    let text = exits_with(0, "check raft --mutant figure-8 --terms 3 --commands 0");
+    let text = misses("check raft --mutant figure-8 --terms 3 --commands 0");
     text.assert_contains("3 terms, logs of length 2, 0 commands");
     assert!(text.contains("finished up to round 3"), "{text}");
 }
@@ -296,7 +292,7 @@ fn a_smaller_size_misses_the_bug_of_a_larger_one() {
         "multi-paxos --mutant keeps-the-old-ballot --ballots 4",
         "multi-paxos --mutant tolerates-one-failure --servers 3",
     ] {
-        exits_with(0, &format!("check {smaller} --early-safety"));
+        misses(&format!("check {smaller} --early-safety"));
     }
 }
 
@@ -346,8 +342,8 @@ fn a_crash_loses_a_write_only_if_the_flag_says_so() {
     let size = "raft --servers 3 --commands 0 --entries 1 --early-safety";
     let bug = "--mutant counts-unsynced-entries";
     exits_with(1, &format!("check {size} {bug}")).assert_contains("unsynced: [");
-    let atomic = quorate_actors::selection::Model::all()[2].at(&format!("--commands 0 {bug}"));
-    assert!(!crate::summary::detects(&atomic.with_early_safety(true)));
+    let atomic = crate::sizes::logs()[0].at(&format!("--commands 0 --early-safety {bug}"));
+    assert!(!crate::summary::detects(&atomic));
 }
 
 #[test]

@@ -5,6 +5,7 @@ use quorate_actors::selection::{Method, Row};
 use quorate_actors::two_phase_commit;
 use quorate_test_support::Text;
 
+use crate::sizes::deep_rows;
 use crate::{exits_with, report};
 
 /// For each property that the summary names, a bug that violates it at Stateright's size.
@@ -125,7 +126,7 @@ fn stateright_finds_a_late_run_in_each_size_at_which_the_default_run_confirms_li
 #[test]
 #[ignore = "slow: .ci/nightly runs it"]
 fn stateright_finds_a_late_run_in_each_size_at_which_the_deep_run_confirms_liveness() {
-    assert_that_stateright_finds_a_late_run_in_each(Row::deep(), 5);
+    assert_that_stateright_finds_a_late_run_in_each(deep_rows(), 5);
 }
 
 #[test]

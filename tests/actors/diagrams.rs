@@ -89,3 +89,13 @@ fn without_a_counterexample_the_file_is_left_alone() {
     report.assert_contains("left-alone.svg was not written");
     assert_eq!(fs::read_to_string(file).unwrap(), "earlier");
 }
+
+#[test]
+fn a_file_that_cannot_be_written_is_refused_before_the_search() {
+    for command in ["check", "simulate"] {
+        let line = format!("{command} 2pc --mutant no-with-work --svg no/where.svg");
+        let text = exits_with(2, &line);
+        text.assert_contains("cannot be written");
+        text.assert_lacks("Two-phase commit");
+    }
+}

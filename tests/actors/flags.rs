@@ -42,6 +42,10 @@ fn every_flag_means_the_same_before_and_after_the_model() {
         // After stabilisation, a full search takes many seconds.
         ("--search", "full --early-safety"),
         ("--property", "forgets"),
+        ("--instance", "default"),
+        ("--fingerprint", "128"),
+        ("--stop-at-states", "9000"),
+        ("--allow-host", "localhost"),
         ("--threads", "1"),
         ("--time", "600"),
         ("--memory", "4000"),
@@ -66,18 +70,19 @@ fn every_flag_means_the_same_before_and_after_the_model() {
     // Each usual flag is also given a second time, on the other side.
     for (verb, usual) in [
         ("check", "--property agreement --format json"),
+        ("simulate", "--seeds 2 --format json"),
+        ("explore", "--quorate --address no-address"),
         (
             "sample",
             "--property doubt --from start --runs 2 --format json",
         ),
-        ("simulate", "--seeds 2 --format json"),
-        ("explore", "--quorate --address no-address"),
     ] {
         let help = exits_with(0, &format!("{verb} --help"));
         let flags = flags_in(&help);
         assert!(flags.len() > 3, "{help}");
-        // `sample --explore` serves until Ctrl-C.
-        for flag in flags.into_iter().filter(|it| *it != "--explore") {
+        // `sample --explore` serves until Ctrl-C, and `--except` takes the place of a model.
+        let is_compared = |flag: &&str| !["--explore", "--except"].contains(flag);
+        for flag in flags.into_iter().filter(is_compared) {
             let value = values.iter().find(|it| it.0 == flag).map_or("", |it| it.1);
             let model = "2pc --participants 1";
             let before = result(&format!("{verb} {flag} {value} {model} {usual}"));
@@ -150,4 +155,13 @@ fn a_simulation_that_a_limit_stops_before_its_seeds_is_undecided() {
         let line = format!("simulate {model} --seeds 1000000000 --time 1 --threads 1");
         exits_with(3, &line).assert_contains("a limit has stopped the simulation");
     }
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_small_address_space_lowers_the_number_of_threads() {
+    let check = command("check 2pc --participants 2 --threads 200");
+    let mut limited = quorate_test_support::in_shell("ulimit -v 409600", &check);
+    let (status, text) = status_and_text(&mut limited);
+    assert_eq!(status, 0, "{text}");
 }

@@ -7,7 +7,7 @@ use quorate_test_support::documentation::Example;
 
 use crate::{assert_works, exits_with, run};
 
-const VERBS: [&str; 5] = ["check", "simulate", "sample", "explore", "spawn"];
+const VERBS: [&str; 4] = ["check", "simulate", "sample", "explore"];
 const MODELS: [&str; 4] = ["2pc", "paxos", "raft", "multi-paxos"];
 
 fn flags(arguments: &str) -> Vec<String> {
@@ -20,7 +20,7 @@ fn flags(arguments: &str) -> Vec<String> {
 
 #[test]
 fn each_help_ends_with_two_or_three_examples_that_work() {
-    let mut commands = vec![String::new(), "mutants".to_owned()];
+    let mut commands = vec![String::new()];
     for verb in VERBS {
         commands.push(verb.to_owned());
         commands.extend(MODELS.map(|model| format!("{verb} {model}")));
@@ -55,7 +55,7 @@ fn the_short_help_has_only_the_common_flags() {
 #[test]
 fn a_help_omits_the_flags_that_do_not_apply() {
     for (command, omitted) in [
-        ("check paxos", "deep"),
+        ("check paxos", "except"),
         ("check multi-paxos", "next-voters"),
         (
             "spawn raft",
@@ -71,7 +71,7 @@ fn a_help_omits_the_flags_that_do_not_apply() {
             assert!(!listed.iter().any(|it| it == flag), "{command}: {flag}");
         }
     }
-    assert!(flags("check --help").iter().any(|it| it == "verbose"));
+    assert!(flags("check --help").iter().any(|it| it == "except"));
 }
 
 #[test]
@@ -89,11 +89,11 @@ fn an_omitted_flag_is_still_accepted_and_a_shared_one_may_precede_the_model() {
 
 #[test]
 fn the_mutants_of_one_model_are_listed_alone() {
-    let listed = exits_with(0, "mutants paxos");
+    let listed = exits_with(0, "mutants paxos --list");
     listed.assert_contains("keeps-own-value");
     listed.assert_lacks("votes-twice");
-    let json = exits_with(0, "mutants 2pc --format json");
+    let json = exits_with(0, "list 2pc --format json");
     assert!(json.lines().all(|it| it.contains("\"two-phase-commit\"")));
-    exits_with(0, "mutants").assert_contains("votes-twice");
+    exits_with(0, "mutants --list").assert_contains("votes-twice");
     exits_with(2, "mutants zab").assert_contains("multi-paxos");
 }

@@ -14,6 +14,7 @@ mod flags;
 mod guide;
 mod help;
 mod mutants;
+mod one_command_line;
 mod one_model;
 mod own_rules;
 mod pairs;
@@ -21,6 +22,7 @@ mod reports;
 mod sample;
 mod scenarios;
 mod simulate;
+mod sizes;
 mod spawn;
 mod state_machine;
 mod summary;
@@ -66,6 +68,15 @@ fn run(arguments: &str) -> (i32, String) {
 fn exits_with(expected: i32, arguments: &str) -> String {
     let (status, text) = run(arguments);
     assert_eq!(status, expected, "{text}");
+    text
+}
+
+/// Asserts that a whole search does not show its planted bug, and returns its output.
+#[track_caller]
+fn misses(arguments: &str) -> String {
+    let text = exits_with(3, arguments);
+    text.assert_contains_all(&["  ✓ ", "the planted bug has not shown"]);
+    text.assert_lacks("(undecided)");
     text
 }
 
@@ -116,7 +127,7 @@ fn bad_arguments_are_refused_with_their_cause() {
         ("check zab", "'zab'"),
         ("check paxos --acceptors 0", "--acceptors"),
         ("check raft --participants 2", "--participants"),
-        ("check raft --mutant no-storage", "votes-twice"),
+        ("check raft --mutant no-storage", "`list MODEL`"),
         ("check 2pc --worst-run --format json", "--worst-run needs"),
         ("check 2pc --property blue", "\n  agreement"),
         (
@@ -126,13 +137,9 @@ fn bad_arguments_are_refused_with_their_cause() {
         ("check paxos --stateright", "--engine stateright"),
         (
             "check raft --list --terms 1",
-            "--list describes the default run",
+            "--list applies to the default checks",
         ),
-        ("check raft --list --svg run.svg", "cannot be used with"),
-        (
-            "check 2pc --participants 1 --svg no/where.svg",
-            "cannot be written",
-        ),
+        ("check raft --list --svg run.svg", "omit --svg"),
         ("--verbose --format json", "omit --format"),
         ("check raft --deaf 4", "--deaf exceeds --servers"),
         ("check raft --deaf 1 --servers 2", "needs three servers"),
@@ -146,7 +153,10 @@ fn bad_arguments_are_refused_with_their_cause() {
             "needs --lost-writes none",
         ),
         ("check raft --entries 0", "--entries"),
-        ("check raft --deep", "--deep extends the default run"),
+        (
+            "check raft --deep --terms 1",
+            "--deep applies to the default checks",
+        ),
         ("sample raft --lost-writes --sync-ms 1", "choose either"),
         ("check 2pc --threads 0", "--threads"),
         (
@@ -179,9 +189,8 @@ fn bad_arguments_are_refused_with_their_cause() {
 #[test]
 fn a_flag_without_an_effect_gets_a_note_and_is_not_in_the_help() {
     for (command, flag) in [
-        ("mutants", "--time 1"),
         ("explore raft --address nowhere", "--search full"),
-        ("spawn raft --port 65535", "--memory 1"),
+        ("sample 2pc --runs 1", "--memory 1"),
         ("spawn raft --port 65535", "--terms 1"),
     ] {
         let name = flag.split(' ').next().unwrap();
@@ -192,11 +201,4 @@ fn a_flag_without_an_effect_gets_a_note_and_is_not_in_the_help() {
     let help = run("explore raft --help").1;
     help.assert_contains("--time");
     help.assert_lacks("--engine");
-}
-
-#[test]
-fn the_mutants_are_also_listed_as_json() {
-    let text = run("mutants --format json").1;
-    let first: Value = serde_json::from_str(text.lines().next().unwrap()).unwrap();
-    assert_eq!(first["model"], "two-phase-commit");
 }

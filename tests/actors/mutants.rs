@@ -5,6 +5,8 @@ use std::collections::BTreeSet;
 use itertools::Itertools;
 use quorate_actors::selection::Model;
 
+use crate::sizes::searched_mutants;
+
 /// The names of the methods of the trait `Rules` in this source file.
 fn rules(source: &str) -> BTreeSet<&str> {
     let (_, rest) = source.split_once("pub trait Rules").unwrap();
@@ -23,7 +25,9 @@ fn each_method_of_rules_has_a_mutant() {
     ];
     for (model, source) in Model::all().iter().zip(sources) {
         let name = model.names().command;
-        assert_eq!(model.overridden_rules(), rules(source), "{name}");
+        let overridden = model.planted().into_iter().flat_map(|it| it.overridden);
+        let overridden = BTreeSet::from_iter(overridden.copied());
+        assert_eq!(overridden, rules(source), "{name}");
     }
 }
 
@@ -31,7 +35,7 @@ fn each_method_of_rules_has_a_mutant() {
 fn each_assertion_has_a_mutant() {
     for model in Model::all() {
         let mut open = BTreeSet::from_iter(model.assertions());
-        for mutant in model.mutants() {
+        for mutant in searched_mutants(&model) {
             open.remove(mutant.breaks);
         }
         assert!(open.is_empty(), "{open:?}");
@@ -41,7 +45,7 @@ fn each_assertion_has_a_mutant() {
 #[test]
 fn no_two_mutants_of_a_protocol_have_the_same_summary() {
     for model in Model::all() {
-        let all = model.mutants().into_iter().unique_by(|it| it.mutant);
+        let all = model.planted().into_iter().unique_by(|it| it.name);
         let repeated = Vec::from_iter(all.map(|it| it.summary).duplicates());
         assert!(repeated.is_empty(), "{repeated:?}");
     }

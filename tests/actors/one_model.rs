@@ -1,8 +1,10 @@
 //! `check MODEL` without a size also runs the protocol's checks of the default run.
 
-use quorate_actors::selection::Model;
+use quorate_actors::selection::{ActorEntry, Model};
+use quorate_checker::entry::Entry;
 use quorate_test_support::{Text, json_rows};
 
+use crate::sizes::logs;
 use crate::{command, exits_with};
 
 /// The arguments of each command that `--list` prints.
@@ -33,12 +35,16 @@ fn the_list_has_the_default_size_first_and_each_check_of_the_default_run_once() 
 
 #[test]
 fn the_list_has_the_smaller_sizes_that_lose_writes() {
-    for model in &Model::all()[2..] {
-        let start = format!("check {} ", model.names().command);
-        let commands = listed(&start);
-        for (command, size) in commands[1..].iter().zip(model.sizes_for_lost_writes()) {
+    for model in logs() {
+        let name = model.names().command;
+        let (start, entry) = (format!("check {name} "), ActorEntry::named(name));
+        let smaller = entry.sizes(&entry.selection(), true).unwrap().smaller;
+        assert!(!smaller.is_empty(), "{name}");
+        for (command, size) in listed(&start)[1..].iter().zip(smaller) {
             let flags = command.strip_prefix(&start).unwrap();
-            assert_eq!(model.at(flags).parameters(), size.parameters());
+            let size = model.with(&size.flags).unwrap().parameters();
+            assert_eq!(model.at(flags).parameters(), size);
+            assert_eq!(size["lost_writes"], "lazy");
         }
     }
 }
@@ -94,4 +100,21 @@ fn in_json_the_line_of_the_default_size_comes_first() {
     let searches = listed("check 2pc").into_iter();
     let searches = searches.filter(|it| it.starts_with("check"));
     assert_eq!(all.len(), searches.count());
+}
+
+#[test]
+#[cfg(unix)]
+fn ctrl_c_prints_the_json_of_the_checks_so_far() {
+    let mut check =
+        quorate_test_support::Running::watch_stdout(command("check 2pc --format json --threads 1"));
+    // The command prints nothing by which a test could tell that its searches have begun.
+    std::thread::sleep(std::time::Duration::from_millis(700));
+    let (status, text) = check.interrupt();
+    assert_eq!(status.code(), Some(3), "{text}");
+    let reports = json_rows(&text);
+    assert!(!reports.is_empty());
+    assert!(
+        reports.iter().all(|it| it["model"] == "two-phase-commit"),
+        "{text}"
+    );
 }

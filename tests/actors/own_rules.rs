@@ -70,6 +70,24 @@ fn the_first_violation_ends_the_checks_and_comes_from_the_simplest_size() {
     );
 }
 
+#[test]
+fn a_walk_that_fails_has_a_line_in_the_json_of_the_default_checks() {
+    checking_output(
+        // The limit keeps the exhaustive searches from finding the bug first.
+        || {
+            assert_status(
+                1,
+                Variant::raft(&VotesTwice),
+                "--stop-at-states 1 --format json",
+            )
+        },
+        |text| {
+            let walks = text.lines().find(|it| it.contains("\"first_seed\""));
+            walks.expect(&text).assert_contains("\"holds\":false");
+        },
+    );
+}
+
 struct KeepsOwnValue;
 
 impl paxos::Rules for KeepsOwnValue {
@@ -213,13 +231,13 @@ fn what_a_variant_cannot_do_is_refused_with_its_cause() {
     let variant = || Variant::raft(&raft::Published);
     let listing = |check: &str| variant().checks(["--servers 1", check]);
     let cases = [
-        (variant(), "check paxos", "a variant of raft: omit 'paxos'"),
+        (variant(), "check paxos", "the known ones are: raft"),
         (variant(), "check --mutant figure-8", "omit --mutant"),
         (variant(), "simulate --mutant figure-8", "omit --mutant"),
-        (variant(), "mutants", "a variant has no planted bugs"),
+        (variant(), "mutants", "there is no mutant to check"),
         (variant(), "chek", "'chek'"),
         (variant().checks([""; 0]), "", "lists no check"),
-        (listing("--sevrers 4"), "", "\"--sevrers 4\" of"),
+        (listing("--sevrers 4"), "", "the check \"--sevrers 4 "),
         (listing("--deaf 4"), "", "--deaf exceeds --servers"),
         (listing("--property blue"), "", "no property 'blue'"),
         (

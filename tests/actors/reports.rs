@@ -83,7 +83,7 @@ fn a_counterexample_has_its_steps_and_final_states_and_verbose_adds_the_rest() {
         failure("raft --mutant votes-twice --verbose"),
     );
     brief.assert_contains_all(&["6. server 3 receives Vote", "Final state:", "both elected"]);
-    assert!(brief.lines().count() <= 26, "{brief}");
+    assert!(brief.lines().count() <= 27, "{brief}");
     for detail in ["server 1 sends RequestVote", "in flight", "assumption"] {
         brief.assert_lacks(detail);
         verbose.assert_contains(detail);

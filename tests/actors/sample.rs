@@ -1,9 +1,9 @@
 //! The command `sample`.
 
-use quorate_actors::selection::Model;
 use serde_json::Value;
 
 use crate::run;
+use crate::sizes::models;
 
 /// The exit status, and the distribution of a sample that has only one.
 fn sampled(arguments: &str) -> (i32, Value) {
@@ -14,12 +14,12 @@ fn sampled(arguments: &str) -> (i32, Value) {
 
 #[test]
 fn each_sampled_line_of_the_summary_has_a_mutant_that_misses_its_quantile() {
-    let lines = Model::all().map(|model| (model.names().command, model.sampled_lines()));
+    let lines = models().map(|model| (model.names().command, model.sampled_lines()));
     for (command, line) in lines
         .iter()
         .flat_map(|it| it.1.iter().map(|line| (it.0, line)))
     {
-        let mutant = line.mutant.mutant;
+        let mutant = line.mutant;
         let (status, text) = run(&format!(
             "sample {command} --mutant {mutant} --runs 20 --from start"
         ));

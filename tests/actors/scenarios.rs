@@ -7,8 +7,9 @@ use quorate_actors::raft::log_matching;
 use quorate_actors::selection::Model;
 use quorate_test_support::{Text, http};
 
+use crate::sizes::{logs, mutant_sizes, scenario_lines};
 use crate::summary::{detects, violates};
-use crate::{exits_with, report, start};
+use crate::{exits_with, misses, report, start};
 
 fn claims(model: &Model, is_witness: bool) -> Vec<&'static str> {
     let all = model.check().unwrap().exhibit(None).claims().into_iter();
@@ -49,14 +50,14 @@ fn also_detected(flags: &str) -> &'static [&'static str] {
 #[ignore = "slow: .ci/nightly runs it"]
 fn the_default_scenarios_detect_their_mutants_and_each_line_and_property_can_fail() {
     let [mut expected, mut detected, mut claimed, mut broken] = [(); 4].map(|()| BTreeSet::new());
-    let usual = Model::scenario_lines(false);
-    let all = Model::scenario_lines(true);
+    let usual = scenario_lines(false);
+    let all = scenario_lines(true);
     let is_deep = |size: &str| all[usual.len()..].iter().any(|it| it.0 == size);
     for (flags, logs) in usual.clone() {
         for model in logs {
             let log = model.names().command;
             claimed.extend(claims(&model, false).into_iter().map(|it| (log, it)));
-            let mut mutants = model.mutant_sizes();
+            let mut mutants = mutant_sizes(&model);
             mutants.retain(|it| it.1.contains("--scenario") && !is_deep(it.1));
             expected.extend(mutants.iter().map(|it| (log, it.0)));
             mutants.retain(|it| it.1 == flags || also_detected(flags).contains(&it.0));
@@ -65,7 +66,7 @@ fn the_default_scenarios_detect_their_mutants_and_each_line_and_property_can_fai
                 let planted = model.at(&format!("{flags} --mutant={mutant}"));
                 assert!(detects(&planted), "{log} {mutant}");
                 detected.insert((log, mutant));
-                broken.insert((log, planted.mutant().unwrap().unwrap().breaks));
+                broken.insert((log, planted.mutant().unwrap().breaks));
             }
         }
     }
@@ -87,8 +88,8 @@ fn the_default_scenarios_detect_their_mutants_and_each_line_and_property_can_fai
 #[test]
 #[ignore = "slow: .ci/nightly runs it"]
 fn each_deep_scenario_can_fail() {
-    let usual = Model::scenario_lines(false).len();
-    for (flags, logs) in &Model::scenario_lines(true)[usual..] {
+    let usual = scenario_lines(false).len();
+    for (flags, logs) in &scenario_lines(true)[usual..] {
         for model in logs {
             let (_, scenario) = model.scenario().unwrap();
             let mutant = match (scenario.changes_members(), scenario.live) {
@@ -105,7 +106,7 @@ fn each_deep_scenario_can_fail() {
 
 #[test]
 fn the_default_run_demands_the_situation_of_each_scenario() {
-    let lines = Model::scenario_lines(false);
+    let lines = scenario_lines(false);
     for (name, witness) in [
         ("reads", "a deposed leader gets a read"),
         ("reads", "while it recovers several entries"),
@@ -152,7 +153,7 @@ fn a_repeated_command_after_stabilisation_is_found_unless_safety_stops_there() {
     // Only a timed retry brings a second copy.
     let command = "check raft --mutant applies-again --copies 1 --terms 1 --absent 3 --live";
     exits_with(1, command).assert_contains("the system stabilises");
-    exits_with(0, &format!("{command} --early-safety"));
+    misses(&format!("{command} --early-safety"));
 }
 
 #[test]
@@ -196,7 +197,7 @@ fn a_scenario_with_one_or_two_servers_demands_only_the_situations_that_it_can_ha
 
 #[test]
 fn the_defaults_of_a_scenario_follow_its_number_of_servers() {
-    let [_, _, raft, _] = Model::all();
+    let [raft, _] = logs();
     let scenario = |flags: &str| raft.at(flags).scenario().unwrap().1.clone();
     assert_eq!(scenario("--scenario=reads --servers=1").owners, [1]);
     assert_eq!(scenario("--scenario=reads --servers=2").owners, [1, 2]);
@@ -217,7 +218,7 @@ fn the_defaults_of_a_scenario_follow_its_number_of_servers() {
 
 #[test]
 fn only_late_messages_show_a_follower_that_restarts_its_log() {
-    for model in Model::all().into_iter().filter(Model::is_log) {
+    for model in logs() {
         let flags = "--scenario=snapshots --servers=2 --mutant=restarts-its-log";
         assert!(!detects(&model.at(flags)));
         assert!(detects(&model.at(&format!("{flags} --late-messages"))));
@@ -229,7 +230,7 @@ fn only_an_election_during_faults_shows_a_candidate_that_never_campaigns_again()
     for log in ["raft", "multi-paxos"] {
         let command = format!("check {log} --mutant campaigns-once --early-safety");
         exits_with(1, &command).assert_contains("every operation gets its response (violated)");
-        exits_with(0, &format!("{command} --owners 1"));
+        misses(&format!("{command} --owners 1"));
     }
 }
 

@@ -1,10 +1,10 @@
 //! Random walks.
 
-use quorate_actors::selection::{Goal, Model, Simulation, Tally};
-use quorate_checker::report::Outcome;
+use quorate_actors::selection::{Model, SEEDS, WITNESSES};
 use quorate_test_support::{Running, Text, http};
 use serde_json::Value;
 
+use crate::sizes::logs;
 use crate::{command, exits_with, start};
 
 const STALE_READ: &str =
@@ -38,7 +38,7 @@ fn each_model_reaches_its_goals_with_the_same_walks_on_any_number_of_threads() {
         let alone = tally(&format!("{walks} --threads 1"));
         assert_eq!(alone, tally(&format!("{walks} --threads 3")));
         assert_eq!(alone["last_seed"], 10);
-        let mut goals = alone["goals"].as_object().unwrap().values();
+        let mut goals = alone["walks"]["goals"].as_object().unwrap().values();
         assert!(goals.any(|goal| goal["reached"] != 0), "{alone}");
     }
 }
@@ -49,21 +49,6 @@ fn walks_that_are_too_short_for_a_feature_fail_the_demand_of_the_summary() {
     exits_with(0, walks);
     exits_with(1, &format!("{walks} --witnesses 1"))
         .assert_contains("✗ too rare  a server installs a snapshot (0 of 2)");
-}
-
-#[test]
-fn an_unreached_goal_is_undecided_and_fails_the_demand_of_the_summary() {
-    let mut tally = Tally::default();
-    tally.walks = 1;
-    tally.goals.insert(
-        "served",
-        Goal {
-            unreached: 1,
-            ..Goal::default()
-        },
-    );
-    assert_eq!(tally.outcome(None), Outcome::NotExhausted);
-    assert_eq!(tally.outcome(Some(1)), Outcome::NotAsExpected);
 }
 
 #[test]
@@ -88,11 +73,9 @@ fn a_violation_prints_the_commands_that_repeat_it_and_open_it_in_both_explorers(
             after(&exits_with(1, arguments(&text, "Repeat:")), "#/steps/"),
             run
         );
-        for label in ["Explore:", "  or:"] {
-            let mut server = start(&format!(
-                "{} --address 127.0.0.1:0",
-                arguments(&text, label)
-            ));
+        let quorate = arguments(&text, "Explore:");
+        for explore in [quorate, quorate.strip_suffix(" --quorate").unwrap()] {
+            let mut server = start(&format!("{explore} --address 127.0.0.1:0"));
             let page = http::get(server.announced_host(), &format!("/api/run/{run}"));
             assert!(
                 serde_json::from_str::<Value>(&page).is_ok_and(|it| it["error"].is_null()),
@@ -106,7 +89,7 @@ fn a_violation_prints_the_commands_that_repeat_it_and_open_it_in_both_explorers(
 #[cfg(unix)]
 fn a_simulation_without_a_last_seed_reports_at_its_time_limit_or_at_ctrl_c() {
     exits_with(0, "simulate raft --time 1 --threads 1").assert_contains("seeds 0 to");
-    let mut running = start("simulate raft --threads 1");
+    let mut running = start("simulate raft --time 600 --threads 1");
     running.says("random walks");
     let (status, text) = running.interrupt();
     assert_eq!(status.code(), Some(3));
@@ -126,10 +109,7 @@ fn the_walks_of_the_summary_notice_a_leader_that_counts_the_wrong_responses() {
         ("raft", "ignores-chunk-responses", CHECK_QUORUM),
         ("multi-paxos", "ignores-chunk-responses", CHECK_QUORUM),
     ] {
-        let walks = format!(
-            "simulate {log} --seeds {} --mutant {mutant}",
-            Simulation::SEEDS
-        );
+        let walks = format!("simulate {log} --seeds {SEEDS} --mutant {mutant}");
         exits_with(1, &walks).assert_contains(&format!("{property} (violated)"));
     }
 }
@@ -145,7 +125,7 @@ fn a_bad_simulation_is_refused_with_its_cause() {
             "largest seed",
         ),
         ("check raft --mutant backs-off-by-index", "needs `simulate`"),
-        ("explore paxos --walk 1", "omit --walk"),
+        ("explore paxos --walk 1", "unexpected argument '--walk'"),
         ("explore raft --walk 1 --terms 2", "omit --terms"),
         ("explore raft --walk 1 --servers 2", "3 to 9 servers"),
     ] {
@@ -156,13 +136,11 @@ fn a_bad_simulation_is_refused_with_its_cause() {
 #[test]
 #[ignore = "slow: .ci/nightly runs it"]
 fn other_seeds_also_meet_the_demand_of_the_summary() {
-    for model in Model::all().into_iter().filter(Model::is_log) {
+    for model in logs() {
         let log = model.names().command;
-        let seeds = Simulation::of_summary(model).walks.count;
-        for first in (1..5).map(|it| it * seeds) {
+        for first in (1..5).map(|it| it * SEEDS) {
             tally(&format!(
-                "{log} --seed {first} --seeds {seeds} --witnesses {}",
-                Simulation::WITNESSES
+                "{log} --seed {first} --seeds {SEEDS} --witnesses {WITNESSES}"
             ));
         }
     }
@@ -171,11 +149,9 @@ fn other_seeds_also_meet_the_demand_of_the_summary() {
 #[test]
 #[ignore = "slow: .ci/nightly runs it"]
 fn the_walks_of_the_summary_find_the_listed_mutants() {
-    let [.., model] = Model::all();
-    let seeds = Simulation::of_summary(model).walks.count;
     for line in FOUND.lines() {
         let (log, mutant) = line.split_once(' ').unwrap();
-        let walks = format!("simulate {log} --seeds {seeds} --mutant {mutant}");
+        let walks = format!("simulate {log} --seeds {SEEDS} --mutant {mutant}");
         // The program announces a violation before it shrinks the run.
         Running::watch_both(command(&walks)).says("has found a violation");
     }

@@ -2,11 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use quorate_actors::selection::summary::SECTIONS;
 use quorate_actors::selection::{INSTANCE, Method, Model, Row};
 use quorate_checker::Settings;
 use quorate_test_support::Text;
 use serde_json::Value;
+
+use crate::sizes::{
+    deep_rows, lines, logs, mutant_sizes, rows_of_ci, scenario_lines, with_early_safety,
+};
 
 /// Lines, each with mutants that it detects besides those that have its size as their default.
 const ALSO_DETECTED: &str = "
@@ -25,7 +28,7 @@ multi-paxos --rounds --deployed --commands=3 --slots=1 --lost-writes=lazy: skips
 
 /// Whether a check finds a run in which the model's mutant violates the property that it should.
 pub fn detects(model: &Model) -> bool {
-    violates(model, model.mutant().unwrap().unwrap().breaks)
+    violates(model, model.mutant().unwrap().breaks)
 }
 
 /// Whether a check finds a run that violates this property.
@@ -44,15 +47,15 @@ pub fn violates(model: &Model, property: &'static str) -> bool {
 /// The model of a check of the default run, with a planted bug.
 fn planted(row: &Row, mutant: &str) -> Model {
     let flags = format!("{} --mutant={mutant}", row.flags);
-    row.sized_model().at(&flags).with_early_safety(true)
+    with_early_safety(&row.sized_model().at(&flags))
 }
 
 #[test]
 fn the_headline_of_rafts_safety_fails_for_figure_8_and_for_electing_the_longest_log() {
-    let raft = SECTIONS.iter().find(|it| it.name == "Raft").unwrap();
+    let raft = logs()[0].default_checks().summary;
     let headline = &raft.lines[0];
     headline.text.assert_contains("covers up to 4 terms");
-    let [row] = headline.rows else {
+    let [row] = &headline.rows[..] else {
         panic!("a sentence claims only what one check shows");
     };
     for mutant in ["figure-8", "elects-the-longest-log"] {
@@ -81,10 +84,7 @@ fn the_default_run_detects_the_bugs_that_need_small_clusters_or_rare_combination
         let has_its_size = |row: &&Row| {
             row.model == model
                 && row.method == Method::Search
-                && row
-                    .sized_model()
-                    .mutant_sizes()
-                    .contains(&(mutant, row.flags))
+                && mutant_sizes(&row.sized_model()).contains(&(mutant, row.flags))
         };
         let row = rows.iter().find(has_its_size).expect(mutant);
         assert!(detects(&planted(row, mutant)), "{model} {mutant}");
@@ -110,7 +110,8 @@ const MANUAL: &str = include_str!("../../docs/checking/actor-model.md");
 fn the_default_run_detects_every_mutant_and_each_of_its_lines_and_properties_can_fail() {
     for model in Model::all() {
         let [mut detected, mut broken, mut claimed] = [(); 3].map(|()| BTreeSet::<&str>::new());
-        for (sized, flags, _) in model.lines(false) {
+        for row in lines(&model, false) {
+            let (sized, flags) = (row.sized_model(), row.flags);
             let claims = sized.check().unwrap().exhibit(None).claims().into_iter();
             let holding = claims.filter(|it| it.expected && it.kind != "sometimes");
             claimed.extend(holding.map(|it| it.name));
@@ -118,7 +119,7 @@ fn the_default_run_detects_every_mutant_and_each_of_its_lines_and_properties_can
             let listed = ALSO_DETECTED
                 .lines()
                 .filter_map(|it| it.strip_prefix(&line));
-            let own = model.mutant_sizes().into_iter().filter(|it| it.1 == flags);
+            let own = mutant_sizes(&model).into_iter().filter(|it| it.1 == flags);
             let mut all = Vec::from_iter(
                 own.map(|it| it.0)
                     .chain(listed.flat_map(|it| it.split(' '))),
@@ -126,7 +127,10 @@ fn the_default_run_detects_every_mutant_and_each_of_its_lines_and_properties_can
             if flags.contains("--broken-links") {
                 all.push("waits-for-every-server");
             }
-            if Row::pairs().iter().any(|row| row.flags == flags) {
+            if Row::default_run()
+                .iter()
+                .any(|it| it.features.is_some() && it.flags == flags)
+            {
                 all.push("omits-forced-records");
             }
             assert!(!all.is_empty(), "{line}has no mutant");
@@ -138,17 +142,16 @@ fn the_default_run_detects_every_mutant_and_each_of_its_lines_and_properties_can
                     }
                     _ => String::new(),
                 };
-                let planted = model
-                    .at(&format!("{flags} {disks} --mutant={mutant}"))
-                    .with_early_safety(true);
+                let planted =
+                    with_early_safety(&model.at(&format!("{flags} {disks} --mutant={mutant}")));
                 assert!(detects(&planted), "{line}{mutant}");
                 detected.insert(mutant);
-                broken.insert(planted.mutant().unwrap().unwrap().breaks);
+                broken.insert(planted.mutant().unwrap().breaks);
             }
         }
-        let mut without_clients = model.mutant_sizes();
-        let (usual, all) = (model.lines(false), model.lines(true));
-        let is_deep = |size| all[usual.len()..].iter().any(|it| it.1 == size);
+        let mut without_clients = mutant_sizes(&model);
+        let (usual, all) = (lines(&model, false), lines(&model, true));
+        let is_deep = |size| all[usual.len()..].iter().any(|it| it.flags == size);
         without_clients.retain(|it| !it.1.contains("--scenario"));
         without_clients.retain(|it| detected.contains(it.0) || it.1.is_empty() || !is_deep(it.1));
         assert_eq!(detected, without_clients.iter().map(|it| it.0).collect());
@@ -163,14 +166,14 @@ fn the_default_run_detects_every_mutant_and_each_of_its_lines_and_properties_can
 fn each_mutant_is_detected_at_its_default_size_and_each_deep_line_can_fail() {
     for model in Model::all() {
         let command = model.names().command;
-        for (mutant, _) in model.mutant_sizes() {
+        for (mutant, _) in mutant_sizes(&model) {
             assert_eq!(
                 crate::run(&format!("check {command} --mutant {mutant}")).0,
                 1,
                 "{mutant}"
             );
         }
-        for (_, flags, _) in model.lines(true).into_iter().skip(model.lines(false).len()) {
+        for Row { flags, .. } in &lines(&model, true)[lines(&model, false).len()..] {
             let mutant = if flags.contains("--broken-links") {
                 "waits-for-every-server"
             } else if command == "raft" {
@@ -203,7 +206,7 @@ fn the_manual_has_the_output_of_the_default_run() {
 #[test]
 #[ignore = "slow: .ci/run runs it"]
 fn the_checks_for_any_number_of_terms_and_the_other_sizes_of_ci_pass() {
-    for row in Row::of_ci() {
+    for row in rows_of_ci() {
         crate::exits_with(0, &row.command());
     }
 }
@@ -211,7 +214,7 @@ fn the_checks_for_any_number_of_terms_and_the_other_sizes_of_ci_pass() {
 #[test]
 #[ignore = "slow: .ci/nightly runs it"]
 fn the_checks_for_any_number_of_terms_detect_the_bugs_that_need_many() {
-    let [_, _, raft, multi_paxos] = Model::all();
+    let [raft, multi_paxos] = logs();
     for (model, flags, mutants) in [
         (
             &raft,
@@ -229,7 +232,7 @@ fn the_checks_for_any_number_of_terms_detect_the_bugs_that_need_many() {
             "keeps-the-old-ballot",
         ),
     ] {
-        assert!(Row::of_ci().iter().any(|it| it.flags == flags), "{flags}");
+        assert!(rows_of_ci().iter().any(|it| it.flags == flags), "{flags}");
         for mutant in mutants.split(' ') {
             assert!(
                 detects(&model.at(&format!("{flags} --mutant={mutant}"))),
@@ -256,9 +259,8 @@ fn the_list_has_a_command_for_each_check_and_begins_with_the_three_main_protocol
     let listed = crate::exits_with(0, "--list");
     let commands = Vec::from_iter(listed.lines().map(|it| it.split_once("actors ").unwrap().1));
     assert_eq!(commands.len(), Row::default_run().len());
-    for (command, model) in commands.iter().zip(Model::all()).take(3) {
-        assert!(command.starts_with(&format!("check {}", model.names().command)));
-    }
+    let first = commands[..6].iter().map(|it| it.split(' ').nth(1).unwrap());
+    assert_eq!(BTreeSet::from_iter(first), ["2pc", "paxos", "raft"].into());
     let needs_no_quotes = |it: char| it.is_ascii_alphanumeric() || " -=.,".contains(it);
     assert!(
         commands.iter().all(|it| it.chars().all(needs_no_quotes)),
@@ -292,27 +294,26 @@ fn each_command_of_the_verbose_run_repeats_its_check() {
 fn json_has_the_lines_of_the_table_and_begins_with_one_of_each_model() {
     let output = crate::command("--deep --format json").output().unwrap();
     assert!(output.status.success());
-    let lines = serde_json::Deserializer::from_slice(&output.stdout).into_iter::<Value>();
+    let printed = serde_json::Deserializer::from_slice(&output.stdout).into_iter::<Value>();
     let text = |it: &Value| it.as_str().unwrap().to_owned();
-    let lines = Vec::from_iter(
-        lines
+    let printed = Vec::from_iter(
+        printed
             .flatten()
             .map(|it| (text(&it["model"]), text(&it["instance"]))),
     );
     let mut expected = BTreeSet::new();
-    for (model, first) in Model::all().iter().zip(&lines) {
+    for (model, first) in Model::all().iter().zip(&printed) {
         assert_eq!(first.0, model.names().report);
-        let instances = model
-            .lines(true)
+        let instances = lines(model, true)
             .into_iter()
-            .map(|it| format!("actors {}", it.1));
+            .map(|it| format!("actors {}", it.flags));
         expected.extend(instances.map(|it| (first.0.clone(), it.trim_end().to_owned())));
     }
-    for (flags, logs) in Model::scenario_lines(true) {
+    for (flags, logs) in scenario_lines(true) {
         let names = logs.iter().map(|it| it.names().report.to_owned());
         expected.extend(names.map(|name| (name, format!("actors {flags}"))));
     }
-    for row in [Row::default_run(), Row::deep()].concat() {
+    for row in [Row::default_run(), deep_rows()].concat() {
         if matches!(
             row.method,
             Method::Stateright | Method::StaterightLiveness(_)
@@ -321,7 +322,7 @@ fn json_has_the_lines_of_the_table_and_begins_with_one_of_each_model() {
             expected.insert((model.to_owned(), format!("actors {}", row.flags)));
         }
     }
-    assert_eq!(BTreeSet::from_iter(lines), expected);
+    assert_eq!(BTreeSet::from_iter(printed), expected);
 }
 
 #[test]
