@@ -53,11 +53,6 @@ impl<K, V> Hints<K, V> {
 }
 
 impl<K: Clone + Ord, V> Hints<K, V> {
-    /// Whether `replica` has yet to acknowledge the hint from the operation with this ticket.
-    pub fn is_lacking(&self, replica: ProcessId, ticket: Ticket) -> bool {
-        self.by_replica.contains_key(&(replica, ticket))
-    }
-
     /// The hints that `replica` has not acknowledged yet, oldest operation first.
     fn of_replica(&self, replica: ProcessId) -> impl Iterator<Item = (&K, &Hint<V>)> {
         let registers = self.by_replica.range((replica, 0)..=(replica, Ticket::MAX));

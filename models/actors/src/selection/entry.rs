@@ -248,6 +248,10 @@ impl Entry for ActorEntry {
 
     fn build(&self, selection: &Selection, purpose: Purpose) -> Result<Built, UsageError> {
         let mut built = self.chosen(selection, purpose)?.build(purpose)?;
+        if purpose == Purpose::Explore {
+            let name = [vec![DEFAULT.to_owned()], selection.flags.words()];
+            built.label.instance = name.concat().join(" ");
+        }
         built.label.selection = selection.clone();
         built.label.presentation = self.presentation();
         Ok(built)

@@ -14,6 +14,6 @@ pub use choice::{OwnRules, Planted};
 pub use declaration::Names;
 pub use entry::ActorEntry;
 pub(crate) use model::PARAMETERS;
-pub use model::{INSTANCE, Model};
+pub use model::{INSTANCE, Model, overridden};
 pub use rows::{DefaultChecks, Line, Method, Row, SEEDS, Section, WITNESSES};
 pub use sampled::SampledLine;

@@ -147,8 +147,10 @@ impl Model {
     ) -> Result<Self, UsageError> {
         let planted = mutant.map(|name| self.find_mutant(name)).transpose()?;
         let is_drawn = self.draws() && (purpose == Purpose::Simulate || flags.has("--walk"));
+        // The size of a bug without clients would not fit a scenario.
+        let fits = |it: &Planted| it.size.contains("--scenario") || !flags.has("--scenario");
         let has_size = |it: &Planted| [Purpose::Check, purpose].contains(&it.purpose) && !is_drawn;
-        let Some(planted) = planted.filter(has_size) else {
+        let Some(planted) = planted.filter(has_size).filter(fits) else {
             return self.sized(flags, mutant);
         };
         let mut size = Flags::of_text(planted.size);

@@ -1,7 +1,7 @@
 //! Adds the catalogue's instances to one of the protocols of `cargo actors`.
 
 use clap::{ArgMatches, Command};
-use quorate_actors::selection::{ActorEntry, INSTANCE};
+use quorate_actors::selection::{ActorEntry, INSTANCE, overridden};
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{
     Built, Checks, Entry, Example, Flags, InstanceSummary, Label, MutantSummary, Purpose,
@@ -23,6 +23,9 @@ const INTRODUCTION: &str = "Quorate's own checker covers every run of small mode
     four, messages are lost, repeated and reordered, and processes restart. Their liveness assumes \
     that these faults end, and that messages then arrive without delay. “Within 4 s” means at most \
     4 simulated seconds after the faults have ended.";
+
+const ASSUMPTIONS: &str = "Each ✓ is an exhaustive search, by our own checker unless it names \
+    Stateright's. The models differ in their faults and their assumptions about time.";
 
 /// The only expected violation among the models of `cargo actors`, and its reason.
 const BLOCKS: (&str, &str) = (
@@ -56,12 +59,12 @@ impl MainProtocol {
         ActorEntry::named(self.name)
     }
 
-    /// The instance that `selection` names, unless that is the default size or the mutant's own.
+    /// The instance that `selection` names, unless that is the default size, which a mutant replaces.
     fn instance(&self, selection: &Selection) -> Result<Option<Instance<()>>, UsageError> {
         let Some(name) = selection.instance.as_deref() else {
             return Ok(None);
         };
-        if name == DEFAULT || name == INSTANCE && selection.mutant.is_some() {
+        if name == DEFAULT {
             return Ok(None);
         }
         let mut all = read_headings(self.instances);
@@ -85,7 +88,7 @@ impl MainProtocol {
         selection: &Selection,
         purpose: Purpose,
     ) -> Result<Built, UsageError> {
-        let flags = Flags::of_text(&instance.flags).with(&selection.flags);
+        let flags = overridden(&Flags::of_text(&instance.flags), &selection.flags);
         let mut built = if instance.name == self.run.instance {
             self.guide_run(selection)?
         } else {
@@ -107,7 +110,7 @@ impl MainProtocol {
     }
 
     fn guide_run(&self, selection: &Selection) -> Result<Built, UsageError> {
-        if !selection.flags.is_empty() || selection.mutant.is_some() {
+        if is_sized(selection) {
             return Err(UsageError(format!(
                 "the instance '{}' is a model of its own: omit all parameters and --mutant",
                 self.run.instance
@@ -122,6 +125,11 @@ impl MainProtocol {
         let check = (self.run.check)();
         Ok(Built { check, label })
     }
+}
+
+/// Whether a mutant or a flag changes the size. `--early-safety` changes only the search.
+fn is_sized(selection: &Selection) -> bool {
+    selection.mutant.is_some() || !selection.flags.without(["--early-safety"]).is_empty()
 }
 
 impl Entry for MainProtocol {
@@ -168,7 +176,11 @@ impl Entry for MainProtocol {
     }
 
     fn mutants(&self) -> Vec<MutantSummary> {
-        self.actors().mutants()
+        let mut mutants = self.actors().mutants();
+        for mutant in &mut mutants {
+            mutant.instance = DEFAULT;
+        }
+        mutants
     }
 
     fn has_mutants(&self) -> bool {
@@ -222,7 +234,7 @@ impl Entry for MainProtocol {
         }
         without_own(&selection.flags)?;
         let mut sizes = self.actors().sizes(selection, has_own_engine)?;
-        if !selection.is_specific() {
+        if selection.instance.is_none() && !is_sized(selection) {
             let listed = self.instances().into_iter().filter(|it| it.by_default);
             (sizes.main).extend(listed.map(|it| selection.in_instance(it.instance)));
         }
@@ -236,6 +248,7 @@ impl Entry for MainProtocol {
         checks.deep.extend(own.deep);
         checks.summary.lines.extend(own.summary.lines);
         checks.frame.introduction = INTRODUCTION;
+        checks.frame.assumptions = ASSUMPTIONS;
         Ok(checks)
     }
 
@@ -244,7 +257,12 @@ impl Entry for MainProtocol {
     }
 
     fn liveness_assumptions(&self, selection: &Selection) -> Vec<String> {
-        self.actors().liveness_assumptions(selection)
+        let mut expanded = selection.clone();
+        if let Ok(Some(instance)) = self.instance(selection) {
+            expanded.instance = None;
+            expanded.flags = overridden(&Flags::of_text(&instance.flags), &selection.flags);
+        }
+        self.actors().liveness_assumptions(&expanded)
     }
 
     fn examples(&self, purpose: Purpose) -> Vec<Example> {

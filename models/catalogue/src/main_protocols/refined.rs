@@ -139,8 +139,16 @@ impl Refined {
         let mut parser = self.with_flags(entry.flags(Purpose::Check, Command::new("model")));
         let matches = model.flags().with(&own).parse(&mut parser)?;
         let mut label = model.label(Purpose::Explore);
+        if let Some(mutant) = &mut label.mutant {
+            mutant.breaks = refinement::REFINES;
+        }
         if self.has_operator {
-            label.bounds += &read::<Operator>(&matches).bounds();
+            let (operator, servers) = (read::<Operator>(&matches), matches.get_one("servers"));
+            if Some(&operator.compactors.max(operator.transferors)) > servers {
+                let why = "--compactors or --transferors exceeds --servers";
+                return Err(UsageError(why.to_owned()));
+            }
+            label.bounds += &operator.bounds();
         }
         if self.has_slots {
             label.bounds += &format!(", slot {}", slot(&matches));

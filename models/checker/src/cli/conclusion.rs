@@ -5,6 +5,7 @@ use console::style;
 use super::interrupt;
 use super::layout::paragraph;
 use super::line::Format;
+use crate::reports::listed::UsageError;
 use crate::reports::report::{Outcome, Report, Stop};
 use crate::tell;
 
@@ -19,6 +20,20 @@ pub fn print_sentence(outcome: Outcome, sentence: &str) {
         Outcome::NotExhausted => style(sentence).yellow(),
     };
     paragraph(&coloured.to_string());
+}
+
+/// Passes on the error of writing a file, unless its status would hide a violation.
+pub fn keeping_violation(
+    written: Result<(), UsageError>,
+    outcome: Outcome,
+) -> Result<(), UsageError> {
+    match written {
+        Err(error) if outcome == Outcome::NotAsExpected => {
+            tell!("error: {error}");
+            Ok(())
+        }
+        written => written,
+    }
 }
 
 /// Says how far the command has come, after Ctrl-C.
@@ -38,10 +53,13 @@ pub fn is_cut_short(report: &Report) -> bool {
     }
 }
 
-/// The conclusion of checks that have not all passed.
-pub fn print_trouble(outcome: Outcome, has_stopped: bool) {
+/// The conclusion of checks that have not all passed. `has_stopped` says whether one has ended early.
+pub fn print_trouble(outcome: Outcome, has_stopped: bool, reports: &[&Report]) {
     let sentence = match outcome {
         Outcome::NotAsExpected => FAILED,
+        _ if reports.iter().any(|it| it.stopped == Some(Stop::States)) => {
+            "UNDECIDED: choose a smaller size, or raise the limit on states."
+        }
         _ if has_stopped => "UNDECIDED: choose a smaller size, or raise --time or --memory.",
         _ => "UNDECIDED: the verdicts above say why.",
     };
@@ -72,7 +90,15 @@ fn depth_bound(reports: &[&Report]) -> Option<Stop> {
 
 /// Says so if a model's boundary has kept a search from some states.
 pub fn print_boundary(reports: &[&Report]) {
-    if (reports.iter()).any(|it| it.exhausted && it.stopped.is_some()) {
-        paragraph("The verdicts cover only the states within the model's boundary.");
+    let is_bounded = |it: &&&Report| it.exhausted && it.stopped.is_some();
+    match reports.iter().filter(is_bounded).count() {
+        0 => {}
+        all if all == reports.len() => {
+            paragraph("The verdicts cover only the states within the model's boundary.");
+        }
+        some => paragraph(&format!(
+            "In {some} of the searches, the verdicts cover only the states within the model's \
+             boundary."
+        )),
     }
 }

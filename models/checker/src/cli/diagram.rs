@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use super::conclusion::keeping_violation;
 use super::counterexample::first_shown;
 use super::invocation::Invocation;
 use super::layout::{print, write_file};
@@ -42,7 +43,7 @@ pub fn draw(invocation: &Invocation, entry: &dyn Entry) -> Result<Outcome, Usage
 }
 
 /// If the user has given `--svg`, draws the first unexpected counterexample of `checks`, or else the
-/// first expected one. Returns `outcome`, which an error must not hide if it is a violation.
+/// first expected one. Returns `outcome`.
 pub fn draw_first<'a>(
     invocation: &Invocation,
     checks: impl IntoIterator<Item = (&'a Label, &'a Report)>,
@@ -59,10 +60,7 @@ pub fn draw_first<'a>(
         return Ok(outcome);
     };
     let entry = find(invocation.line.models, label.model)?;
-    match write(entry, label, property, file) {
-        Err(error) if outcome == Outcome::NotAsExpected => tell!("error: {error}"),
-        written => written?,
-    }
+    keeping_violation(write(entry, label, property, file), outcome)?;
     Ok(outcome)
 }
 

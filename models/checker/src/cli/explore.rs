@@ -15,7 +15,9 @@ use crate::tell;
 pub fn run(invocation: &Invocation) -> Result<Outcome, UsageError> {
     let front = front(invocation)?;
     // The page of cards offers all models, so any of them can be the first.
-    let entry = invocation.models()?[0];
+    let Some(entry) = invocation.entry.or(invocation.line.models.first().copied()) else {
+        return Err(UsageError("there is no model to explore".to_owned()));
+    };
     let selection = match invocation.entry {
         Some(_) => invocation.selection_with_liveness(entry)?,
         None if invocation.selection.is_specific() || invocation.options.adds_liveness => {

@@ -22,7 +22,11 @@ pub fn run(invocation: &Invocation, entry: &dyn Entry) -> Result<Outcome, UsageE
     if let Some(file) = file {
         require_writable(file)?;
     }
-    let property = invocation.options.properties.last();
+    let property = match &invocation.options.properties[..] {
+        [] => None,
+        [only] => Some(only),
+        _ => return Err(UsageError("`export` takes only one --property".to_owned())),
+    };
     let numbers = match (invocation.value::<RunNumbers>("run"), property) {
         (Some(_), Some(_)) => {
             let why = "--run needs no search: omit --property";

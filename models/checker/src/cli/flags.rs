@@ -4,6 +4,7 @@ use std::num::{NonZeroU16, NonZeroU32, NonZeroU64, NonZeroUsize};
 use std::path::PathBuf;
 
 use clap::builder::{EnumValueParser, IntoResettable, ValueParser};
+use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, value_parser};
 
 use super::line::Format;
@@ -37,6 +38,13 @@ pub fn value<'a, T: Clone + Send + Sync + 'static>(
 pub fn values(matches: &ArgMatches, name: &str) -> Vec<String> {
     let all = matches.try_get_many(&id(name)).ok().flatten();
     all.into_iter().flatten().cloned().collect()
+}
+
+/// Whether the user has given the flag, even with its default value.
+pub fn is_given(matches: &ArgMatches, name: &str) -> bool {
+    let id = id(name);
+    matches.ids().any(|known| *known == *id)
+        && matches.value_source(&id) == Some(ValueSource::CommandLine)
 }
 
 pub fn is_set(matches: &ArgMatches, name: &str) -> bool {
@@ -263,7 +271,7 @@ fn of_limits() -> Vec<Flag> {
         flag(
             "--stop-at-states",
             &[Check],
-            "Stop each search beyond this many states",
+            "Stop each search of Quorate's engine beyond this many states",
         )
         .taking("COUNT", value_parser!(NonZeroUsize))
         .rare(),

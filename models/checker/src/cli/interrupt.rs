@@ -22,6 +22,8 @@ struct Tally {
     total: usize,
     finished: usize,
     failed: usize,
+    /// Whether an unfinished search has found a violation.
+    has_violation: bool,
     progress: String,
 }
 
@@ -31,6 +33,7 @@ fn tally() -> MutexGuard<'static, Tally> {
         total: 1,
         finished: 0,
         failed: 0,
+        has_violation: false,
         progress: String::new(),
     });
     lock(&TALLY)
@@ -78,10 +81,16 @@ pub fn note(outcome: Outcome) {
     tally.failed += usize::from(outcome == Outcome::NotAsExpected);
 }
 
+/// Records a violation whose search has not ended yet.
+pub(super) fn note_violation() {
+    tally().has_violation = true;
+}
+
 /// The program's outcome after Ctrl-C, which is never a success.
 pub fn outcome() -> Outcome {
-    match tally().failed {
-        0 => Outcome::NotExhausted,
+    let tally = tally();
+    match tally.failed {
+        0 if !tally.has_violation => Outcome::NotExhausted,
         _ => Outcome::NotAsExpected,
     }
 }
@@ -91,6 +100,7 @@ pub fn sentence() -> String {
     let tally = tally();
     let (finished, total) = (count(tally.finished), counted(tally.total, tally.noun));
     let failed = match tally.failed {
+        0 if tally.has_violation => "and a walk FAILED".to_owned(),
         0 => "none failed".to_owned(),
         failed => format!("{} FAILED", count(failed)),
     };

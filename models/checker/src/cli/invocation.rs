@@ -3,7 +3,6 @@
 use std::ffi::OsString;
 use std::num::NonZeroU16;
 
-use clap::parser::ValueSource;
 use clap::{ArgMatches, Command};
 
 use super::line::{CommandLine, short_name};
@@ -107,12 +106,8 @@ impl Invocation {
     /// Prints a note for each given flag that has no effect, or less than the user has asked for.
     pub fn note_unused_flags(&self) {
         for flag in flags::all() {
-            let id = flag.definition.get_id();
-            if syntax::is_tolerated(self.verb, &flag)
-                && self.matches.ids().any(|known| known == id)
-                && self.matches.value_source(id.as_str()) == Some(ValueSource::CommandLine)
-            {
-                let name = flag.definition.get_long().unwrap_or_default();
+            let name = flag.definition.get_long().unwrap_or_default();
+            if syntax::is_tolerated(self.verb, &flag) && flags::is_given(&self.matches, name) {
                 tell!("note: --{name} has no effect on '{}'", self.verb.name());
             }
         }

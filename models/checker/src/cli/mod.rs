@@ -167,8 +167,10 @@ fn dispatch(invocation: &Invocation, program: &Path) -> Result<Outcome, UsageErr
 /// Runs the default checks, unless a flag selects a size or a search.
 fn check(invocation: &Invocation) -> Result<Outcome, UsageError> {
     let (selection, options) = (&invocation.selection, &invocation.options);
+    // This refuses an invalid `--except`.
+    invocation.models()?;
     let is_selective = match invocation.entry {
-        Some(_) => selection.is_specific(),
+        Some(_) => selection.is_specific() || flags::is_given(&invocation.matches, "engine"),
         None => selection.instance.is_some() || selection.mutant.is_some(),
     };
     if is_selective || options.needs_reports() {

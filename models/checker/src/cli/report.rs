@@ -83,7 +83,7 @@ pub fn json_of(label: &Label, report: &Report) -> serde_json::Value {
     if let Some(mutant) = &label.mutant {
         line["mutant"] = mutant.mutant.into();
         line["breaks"] = mutant.breaks.into();
-        line["found"] = (report.outcome() == Outcome::NotAsExpected).into();
+        line["found"] = report.shows(mutant).into();
     }
     line
 }

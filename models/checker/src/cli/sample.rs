@@ -7,7 +7,7 @@ use clap::FromArgMatches;
 use clap::parser::ValueSource;
 use itertools::Itertools;
 
-use super::conclusion::MISSED;
+use super::conclusion::{MISSED, keeping_violation};
 use super::counterexample::{self, Form};
 use super::interrupt;
 use super::invocation::Invocation;
@@ -195,6 +195,11 @@ pub fn json_of(label: &Label, report: &SampleReport) -> serde_json::Value {
     let mut line = serde_json::json!(report);
     line["model"] = label.model.into();
     line["parameters"] = label.parameters.clone();
+    if let Some(mutant) = &label.mutant {
+        line["mutant"] = mutant.mutant.into();
+        line["breaks"] = mutant.breaks.into();
+        line["found"] = (report.outcome() == Outcome::NotAsExpected).into();
+    }
     line
 }
 
@@ -235,7 +240,7 @@ pub fn run(invocation: &Invocation, entry: &dyn Entry) -> Result<Outcome, UsageE
         }
     }
     if let Some(file) = &flags.plot {
-        write_file(file, &report.plot())?;
+        keeping_violation(write_file(file, &report.plot()), report.outcome())?;
     }
     let Some(site) = site else {
         return Ok(if is_missed {

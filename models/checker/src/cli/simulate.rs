@@ -16,9 +16,9 @@ use super::verdict::{NOTHING_CHECKED, kind};
 use super::{diagram, interrupt, walks};
 use crate::families::built::{Label, Purpose};
 use crate::families::entry::Entry;
-use crate::properties::Progress;
+use crate::properties::{End, Progress};
 use crate::reports::listed::UsageError;
-use crate::reports::report::{Outcome, PropertyReport, Seeds};
+use crate::reports::report::{Outcome, PropertyReport, Seeds, Stop};
 use crate::reports::times::milliseconds;
 use crate::search::actors::{Held, WalkedGoal};
 use crate::search::{Settings, Walks};
@@ -112,7 +112,10 @@ impl Simulation {
             ..limits.clone()
         };
         // Ctrl-C may end the program while it shrinks the run, so the seed is printed first.
-        let announce = |seed| tell!("Seed {seed} has found a violation.");
+        let announce = |seed| {
+            interrupt::note_violation();
+            tell!("Seed {seed} has found a violation.");
+        };
         let tally = walks::take(self.entry, &self.label.selection, &settings, &announce);
         watch.finish();
         Ok(Simulated {
@@ -127,10 +130,14 @@ impl Simulated {
     pub fn is_cut_short(&self) -> bool {
         let (tally, simulation) = (&self.tally, &self.simulation);
         let has_given_up = (tally.report.walked.as_ref()).is_some_and(|it| it.given_up > 0);
-        !simulation.is_timed
-            && !tally.has_violation()
-            && (tally.report.has_reached_limit()
-                || tally.walks() < simulation.walks.count && tally.walks() > 0 && !has_given_up)
+        let has_run_out = match simulation.is_timed {
+            true => tally.report.stopped == Some(Stop::Search(End::Memory)) || interrupt::is_set(),
+            false => {
+                let has_seeds_left = (1..simulation.walks.count).contains(&tally.walks());
+                tally.report.has_reached_limit() || has_seeds_left && !has_given_up
+            }
+        };
+        has_run_out && !tally.has_violation()
     }
 
     /// Fewer walks cannot be expected to show each witness often enough.
@@ -142,6 +149,9 @@ impl Simulated {
         let report = &self.tally.report;
         let sentence = match self.tally.outcome(self.demand()) {
             Outcome::NotAsExpected => return (Outcome::NotAsExpected, FAILED),
+            _ if self.is_cut_short() && self.simulation.is_timed => {
+                "UNDECIDED: the simulation has stopped before its --time."
+            }
             _ if self.is_cut_short() => {
                 "UNDECIDED: a limit has stopped the simulation before its --seeds."
             }
@@ -218,9 +228,16 @@ impl Simulated {
         let is_checked = |it: &&PropertyReport| !report.unchecked.contains(&it.name);
         let checked = || report.properties.iter().filter(is_checked);
         let invariants = checked().filter(|it| kind(it) == "safety" && it.expected);
-        let titles = invariants.map(|it| it.title).collect_vec();
-        if !titles.is_empty() {
-            let words = safety_in_words(&tally.label, &titles, is_verbose);
+        let mut names = Vec::new();
+        for property in invariants {
+            if property.title == property.name {
+                names.push(property.name);
+            } else {
+                item("≈ safety", property.title);
+            }
+        }
+        if !names.is_empty() {
+            let words = safety_in_words(&tally.label, &names, is_verbose);
             item("≈ safety", &words);
         }
         for (property, goal) in tally.goals() {

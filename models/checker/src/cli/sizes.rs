@@ -110,12 +110,16 @@ pub fn run(invocation: &Invocation) -> Result<Outcome, UsageError> {
         if interrupt::is_set() || worst(&searched) != Outcome::AsExpected {
             break;
         }
+        size.0.build(&size.1, Purpose::Check)?;
         // A smaller size may lack the selected property.
         let Ok(planned) = with_properties(vec![size], &lossy) else {
             continue;
         };
         if options.format == Format::Table {
             paragraph(SMALLER_SIZE);
+            if !options.has_own_engine() {
+                paragraph("Only Quorate's engine can search that.");
+            }
         }
         searched.extend(search_all(invocation, &planned, &lossy, false)?);
     }
@@ -222,7 +226,7 @@ fn conclude(invocation: &Invocation, searched: &[Searched]) -> Outcome {
             Undecided::of(invocation, open).print();
         }
         let has_stopped = |it: &&Report| conclusion::is_cut_short(it);
-        conclusion::print_trouble(outcome, reports.iter().any(has_stopped));
+        conclusion::print_trouble(outcome, reports.iter().any(has_stopped), &reports);
     }
     status
 }
@@ -241,6 +245,8 @@ fn without_liveness(invocation: &Invocation, reports: &[&Report]) -> &'static st
         "Liveness was not checked, because --rounds checks only safety."
     } else if invocation.entry.is_some_and(can_add) {
         "Liveness was not checked. Add --liveness to check it."
+    } else if reports.iter().all(|it| it.unchecked.is_empty()) {
+        "Liveness was not checked. These parameters have no liveness property."
     } else {
         "Liveness was not checked."
     }

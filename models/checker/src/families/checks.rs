@@ -153,7 +153,7 @@ impl Checks {
                 rows: meant.map(|(_, row)| row.clone()).collect(),
             });
         }
-        if presentation.headlines.is_empty() {
+        if presentation.headlines.is_empty() && !checks.rows.is_empty() {
             let text = "Every verdict is the expected one.".to_owned();
             checks.summary.lines.push(Line {
                 claim: Claim::Text { mark: '✓', text },

@@ -76,8 +76,7 @@ impl RunNumbers {
     }
 
     /// Parses the encoded run from a URL that [`address_of_run`] returned.
-    #[doc(hidden)]
-    pub fn of_address(address: &str) -> Option<Self> {
+    pub(crate) fn of_address(address: &str) -> Option<Self> {
         address.split_once("#/steps/")?.1.parse().ok()
     }
 

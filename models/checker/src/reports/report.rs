@@ -507,12 +507,17 @@ impl Report {
 
     /// Whether some run violates a property unexpectedly, or makes the model panic. A failed
     /// reachability property does not count, because it has no run that demonstrates a bug.
-    #[doc(hidden)]
-    pub fn shows_bug(&self) -> bool {
+    pub(crate) fn shows_bug(&self) -> bool {
         let is_bug = |it: &PropertyReport| {
             it.expected && it.holds == Some(false) && !["sometimes", "some step"].contains(&it.kind)
         };
         self.panic.is_some() || self.properties.iter().any(is_bug)
+    }
+
+    /// Whether the planted bug has shown: in a run, or by making its witness unreachable.
+    pub(crate) fn shows(&self, mutant: &MutantSummary) -> bool {
+        let is_broken = |it: &PropertyReport| it.name == mutant.breaks && it.holds == Some(false);
+        self.shows_bug() || self.properties.iter().any(is_broken)
     }
 
     /// The result for `mutant`, whose model this report is about.

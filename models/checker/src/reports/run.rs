@@ -76,8 +76,7 @@ impl RunReport {
     /// first word of a state, such as a server's role, names the new word.
     ///
     /// This method is public for `quorate-actors`, and may change in any release.
-    #[doc(hidden)]
-    pub fn outline(&self) -> Vec<String> {
+    pub(crate) fn outline(&self) -> Vec<String> {
         let texts = self.steps.iter().map(|it| (&it.action, &it.events[..]));
         let is_repeated = repetitions(&Vec::from_iter(texts), self.cycle);
         let mut lines = Vec::new();

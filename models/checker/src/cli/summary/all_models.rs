@@ -117,10 +117,11 @@ fn conclude(finished: &[Finished], outcome: Outcome, frame: Frame, is_verbose: b
     if is_verbose && !frame.assumptions.is_empty() {
         paragraph(frame.assumptions);
     }
-    if outcome != Outcome::AsExpected {
-        return conclusion::print_trouble(outcome, finished.iter().any(|it| it.has_stopped));
-    }
     let reports = finished.iter().filter_map(Finished::searched).collect_vec();
+    if outcome != Outcome::AsExpected {
+        let has_stopped = finished.iter().any(|it| it.has_stopped);
+        return conclusion::print_trouble(outcome, has_stopped, &reports);
+    }
     conclusion::print_boundary(&reports);
     let passed = style("Passed").green();
     let states = match reports.iter().map(|it| it.states.unique).sum::<usize>() {

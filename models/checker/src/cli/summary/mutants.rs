@@ -87,7 +87,10 @@ fn report_of(finished: &Finished) -> MutantReport {
     report.breaks_title = label.presentation.title(mutant.breaks);
     if finished.searched().is_none() {
         // Random runs stop at any violation, and cannot show that there is none.
-        report.found = finished.outcome == Outcome::NotAsExpected;
+        report.found = match finished.report() {
+            Some(walks) => walks.shows(mutant),
+            None => finished.outcome == Outcome::NotAsExpected,
+        };
         report.complete = report.found;
         report.seconds = finished.elapsed.as_secs_f64();
     }

@@ -176,7 +176,8 @@ impl Session<'_> {
             conclusion::print_boundary(&reports);
             paragraph(&format!("{} {}", style("Passed.").green(), self.further()));
         } else {
-            conclusion::print_trouble(outcome, self.finished.iter().any(|it| it.has_stopped));
+            let has_stopped = self.finished.iter().any(|it| it.has_stopped);
+            conclusion::print_trouble(outcome, has_stopped, &reports);
         }
         outcome
     }
