@@ -111,8 +111,7 @@ fn of_model(entry: &dyn Entry, purpose: Purpose) -> Command {
     if purpose != Purpose::Sample {
         return model;
     }
-    let mut command = SampleFlags::augment_args(Command::new("").next_help_heading("Sampling"));
-    command = command.next_help_heading(None);
+    let mut command = with_sample_flags(Command::new(""));
     for flag in model.get_arguments() {
         command = with_unless_taken(command, flag.clone());
     }
@@ -121,7 +120,7 @@ fn of_model(entry: &dyn Entry, purpose: Purpose) -> Command {
 
 /// Whether a command has a flag that takes the place of a model's `flag`.
 pub fn is_hidden_by(purpose: Purpose, flag: &Arg) -> bool {
-    purpose == Purpose::Sample && has_flag(&SampleFlags::augment_args(Command::new("")), flag)
+    purpose == Purpose::Sample && has_flag(&with_sample_flags(Command::new("")), flag)
 }
 
 fn has_flag(command: &Command, flag: &Arg) -> bool {
@@ -130,17 +129,22 @@ fn has_flag(command: &Command, flag: &Arg) -> bool {
 }
 
 fn without_model(line: &CommandLine, verb: Verb) -> Command {
-    let mut command = Command::new("")
+    let command = Command::new("")
         .subcommands(model_names(line))
         .subcommand_value_name("MODEL")
         .subcommand_help_heading("Models")
         .disable_help_subcommand(true)
         .subcommand_required(verb.needs_model())
         .arg_required_else_help(verb.needs_model());
-    if verb == Verb::Check {
-        command = command.args(shared_flags(line));
+    match verb {
+        Verb::Check => command.args(shared_flags(line)),
+        Verb::Sample => with_sample_flags(command),
+        _ => command,
     }
-    command
+}
+
+fn with_sample_flags(command: Command) -> Command {
+    SampleFlags::augment_args(command.next_help_heading("Sampling")).next_help_heading(None)
 }
 
 fn model_names(line: &CommandLine) -> Vec<Command> {
