@@ -25,12 +25,13 @@ use criterion::{
 };
 use quorate_actors::mutants::Code;
 use quorate_actors::raft;
-use quorate_actors::selection::{Model as ActorModel, Simulation};
+use quorate_actors::selection::Model as ActorModel;
 use quorate_checker::check::AnyModel;
+use quorate_checker::entry::{Flags, Purpose};
 use quorate_checker::report::Outcome;
 use quorate_checker::{
-    Claimed, Condition, Engine, Exploration, Property, Quorate, Settings, check_with_stateright,
-    explore,
+    Claimed, Condition, Engine, Exploration, Property, Quorate, Settings, Walks,
+    check_with_stateright, explore,
 };
 use stateright::{Checker, Model as StaterightModel};
 
@@ -254,25 +255,27 @@ fn raft_actors(criterion: &mut Criterion) {
     group.finish();
 }
 
+/// Takes the walk that `simulate` takes for `seed`, and returns the number of its steps.
+fn steps_of_walk(model: &ActorModel, seed: u64, steps: usize) -> u64 {
+    let settings = Settings {
+        threads: 1,
+        walks: Some(Walks { count: 1, steps }),
+        first_seed: seed,
+        ..Settings::default()
+    };
+    let drawn = model.with(&Flags::of_text(&format!("--walk {seed}")));
+    let built = drawn.and_then(|it| it.build(Purpose::Simulate));
+    let report = built.expect("the model is valid").report(&settings);
+    assert_ne!(report.outcome(), Outcome::NotAsExpected);
+    report.states.generated as u64
+}
+
 /// Steps per second on one thread. The longer walks show whether the cost of a step grows.
 fn walks(criterion: &mut Criterion) {
     let mut group = group(criterion, "walks");
-    let options = Settings {
-        threads: 1,
-        ..Settings::default()
-    };
-    for model in ActorModel::all().into_iter().filter(ActorModel::is_log) {
+    for model in ActorModel::all().into_iter().filter(ActorModel::draws) {
         for steps in [1_000, 10_000] {
-            let mut simulation = Simulation::of_summary(model.clone());
-            simulation.walks.count = 8;
-            simulation.walks.steps = steps;
-            let walk = || {
-                let tally = simulation
-                    .run(&options, &|_| {})
-                    .expect("the model is valid");
-                assert_eq!(tally.outcome(None), Outcome::AsExpected);
-                tally.steps as u64
-            };
+            let walk = || (0..8).map(|seed| steps_of_walk(&model, seed, steps)).sum();
             group.throughput(Throughput::Elements(walk()));
             group.bench_function(BenchmarkId::new(model.names().command, steps), |bencher| {
                 bencher.iter(walk)

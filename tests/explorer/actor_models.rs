@@ -1,10 +1,10 @@
 //! The three protocols as actor models, in Stateright's page.
 
 use quorate_actors::mutants::{self, Code};
-use quorate_actors::selection::Model;
+use quorate_actors::selection::ActorEntry;
 use quorate_actors::{paxos, raft, two_phase_commit};
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::MutantSummary;
+use quorate_checker::entry::{Entry, MutantSummary};
 use quorate_checker::explorer::{About, Opened, Site};
 use quorate_test_support::Text;
 
@@ -119,8 +119,9 @@ async fn opens_with_verdicts(page: &Page) -> Result {
 }
 
 async fn opens_a_mutant(page: &Page) -> Result {
-    let [_, listed, ..] = Model::all();
-    let (mutant, summary) = (mutants::paxos().pop().unwrap(), listed.mutants().pop());
+    let mutant = mutants::paxos().pop().unwrap();
+    let mut listed = ActorEntry::named("paxos").mutants().into_iter();
+    let summary = listed.find(|it| it.mutant == mutant.name);
     explore(
         page,
         paxos::check(paxos::Size::default(), mutant.code),
@@ -132,7 +133,7 @@ async fn opens_a_mutant(page: &Page) -> Result {
 }
 
 async fn misses_a_deadline(page: &Page) -> Result {
-    let [_, _, listed, _] = Model::all();
+    let listed = ActorEntry::named("raft");
     let mut all = mutants::raft().into_iter().zip(listed.mutants());
     let (mutant, summary) = all.find(|it| it.0.name == "slow-heartbeat").unwrap();
     explore(
@@ -230,7 +231,7 @@ async fn elects(page: &Page) -> Result {
 
 async fn is_undecided(page: &Page) -> Result {
     // The search stops once it has decided the property that the mutant violates.
-    let [_, _, listed, _] = Model::all();
+    let listed = ActorEntry::named("raft");
     let mut all = mutants::raft().into_iter().zip(listed.mutants());
     let (mutant, summary) = all.find(|it| it.0.name == "votes-twice").unwrap();
     let model = raft::check(raft::Size::default(), mutant.code);

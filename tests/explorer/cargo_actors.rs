@@ -36,6 +36,9 @@ pub const TESTS: &[(&str, Test)] = &[
         "a_foreign_link_an_invalid_link_and_a_stopped_server_get_a_message",
         |page| Box::pin(refuses(page)),
     ),
+    ("a_link_opens_its_own_model_and_size", |page| {
+        Box::pin(follows_a_link(page))
+    }),
     ("a_repeated_delivery_is_labelled_and_hollow", |page| {
         Box::pin(repeats(page))
     }),
@@ -310,13 +313,13 @@ async fn reloads(page: &Page) -> Result {
 async fn refuses(page: &Page) -> Result {
     let browser = &page.browser;
     for front in [STATERIGHT, QUORATE] {
-        let foreign = "?explore=2pc+--participants+3#/steps/0/0";
+        let foreign = "?model=two-phase-commit&variant=my-rules#/steps/0/0";
         let mut explorer = front.open(page, "2pc --participants 1", foreign).await?;
-        browser.see("explore 2pc --participants 3").await?;
+        browser.see("explore of the program “my-rules”").await?;
         browser.click("Open the model of this Explorer.").await?;
         wait_for_step(page, 0).await?;
         let query = browser.value("return location.search").await?;
-        assert_eq!(query, "?explore=2pc+--participants+1");
+        assert_eq!(query, "?model=two-phase-commit&--participants=1");
 
         browser.value("location.hash = '#/steps/0/99'").await?;
         browser.see("Open the model without this run.").await?;
@@ -327,6 +330,20 @@ async fn refuses(page: &Page) -> Result {
         explorer.close(page).await?;
     }
     Ok(())
+}
+
+async fn follows_a_link(page: &Page) -> Result {
+    let link = "?model=two-phase-commit&--participants=3#/steps/0/0";
+    for front in [STATERIGHT, QUORATE] {
+        let explorer = front.open(page, "raft", link).await?;
+        wait_for_step(page, 1).await?;
+        page.browser.see("participant 3").await?;
+        explorer.close(page).await?;
+    }
+    let explorer = QUORATE.open(page, "raft", "").await?;
+    page.browser.see("3 servers, 2 terms, 1 command").await?;
+    page.browser.picture("cargo-actors-raft").await?;
+    explorer.close(page).await
 }
 
 async fn repeats(page: &Page) -> Result {

@@ -8,7 +8,6 @@ use std::pin::Pin;
 use std::process::ExitCode;
 
 use libtest_mimic::{Arguments, Trial};
-use quorate_checker::entry::{Subject, no_flags};
 use quorate_checker::explorer::Site;
 use quorate_models::catalogue;
 use serde_json::json;
@@ -68,7 +67,7 @@ fn in_browser(tools: &Tools, name: &str, test: Test) -> Result {
     let site = Site::claim("127.0.0.1:0")?;
     let address = site.host_and_port();
     let entry = catalogue::model("two-phase-commit")?;
-    let opened = entry.open(Subject::Instance("small"), &no_flags(entry))?;
+    let opened = entry.open(&entry.selection().in_instance("small"))?;
     std::thread::spawn(move || site.serve(opened, catalogue::MODELS));
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()

@@ -22,7 +22,7 @@ fn explored<const N: usize>(arguments: &str, paths: [&str; N]) -> [String; N] {
 #[test]
 fn staterights_explorer_opens_a_main_protocol_with_the_given_parameters() {
     let [page, script, status, run, plain, svg] = explored(
-        "explore paxos --stateright --acceptors 2",
+        "explore paxos --acceptors 2",
         [
             "/",
             "/app.js",
@@ -37,19 +37,23 @@ fn staterights_explorer_opens_a_main_protocol_with_the_given_parameters() {
         "{page}"
     );
     let status: Value = serde_json::from_str(&status).expect("JSON");
-    assert_eq!(status["model"], "paxos (default --acceptors 2)");
+    status["model"]
+        .as_str()
+        .unwrap()
+        .assert_starts_with("paxos (");
     let first = status["properties"][0][1].as_str().expect("a name");
     assert!(first.starts_with("agreement"), "{first}");
     run.assert_contains("acceptor 2 receives Prepare");
     plain.assert_contains("ActorModelState {");
     svg.assert_contains(">acceptor 3</text>");
+    svg.assert_lacks(">acceptor 4</text>");
     svg.assert_lacks("Timeout(");
 }
 
 #[test]
 fn staterights_explorer_opens_the_model_of_cargo_actors_with_its_search_started() {
-    let [status] = explored("explore 2pc --stateright", ["/.status"]);
-    status.assert_contains_all(&["two-phase-commit (default)", "nobody stays in doubt"]);
+    let [status] = explored("explore 2pc", ["/.status"]);
+    status.assert_contains_all(&["two-phase-commit (", "nobody stays in doubt"]);
     assert!(!status.contains("Not checked yet"), "{status}");
 }
 

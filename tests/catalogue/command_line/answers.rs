@@ -1,8 +1,7 @@
 //! Tests that reports say what was checked, explain each verdict, and suggest what to do next.
 
-use quorate_checker::entry::{Subject, no_flags};
 use quorate_models::catalogue::MODELS;
-use quorate_test_support::Text;
+use quorate_test_support::{Text, words};
 
 use super::searches::interleaved;
 use super::{assert_refused, json_lines, models};
@@ -18,32 +17,32 @@ fn report(arguments: &str, status: i32) -> String {
 fn after(text: &str, heading: &str) -> Vec<String> {
     let rest = text.split_once(heading).expect(text).1.lines().skip(1);
     let lines = rest.take_while(|line| !line.contains("Explore:"));
-    let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
-    lines.map(words).collect()
+    let unpadded = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
+    lines.map(unpadded).collect()
 }
 
 #[test]
 fn a_check_under_asynchrony_says_that_it_skipped_liveness_and_names_the_flag() {
     let check = "check 3pc --instance asynchronous --participants 1";
     let text = report(check, 0);
-    text.assert_ends_with("Liveness was not checked. Add --liveness to check it.\n");
+    text.assert_contains("\nLiveness was not checked. Add --liveness to check it.\n");
     let check = "check 3pc --instance asynchronous --liveness";
     let text = report(check, 0);
     text.assert_starts_with("--liveness adds --timers accurate\n");
-    text.assert_contains("Liveness assumes fairness of:");
-    text.assert_ends_with("Liveness was checked.\n");
+    text.assert_contains_all(&["✓ liveness", "\n  fairness "]);
+    text.assert_lacks("Liveness was not checked");
 }
 
 #[test]
 fn a_model_without_liveness_says_so_and_lists_no_fairness() {
     let text = report("check sketches --instance raft-all-crash", 0);
-    assert!(text.ends_with("These parameters have no liveness property.\n"));
+    text.assert_contains("These parameters have no liveness property.\n");
     assert!(!text.contains("fairness"), "{text}");
     assert_refused(
         &["check", "registers", "--liveness"],
         &["no liveness property"],
     );
-    assert_refused(&["check", "--liveness"], &["needs a model"]);
+    assert_refused(&["check", "--liveness"], &["need a model"]);
     let conflict = "check 3pc --instance asynchronous --liveness --timers asynchronous";
     assert_refused(
         &conflict.split(' ').collect::<Vec<_>>(),
@@ -62,10 +61,7 @@ fn the_flag_finds_a_liveness_property_in_every_model_that_has_one_and_at_other_s
     ];
     for model in names.filter(|name| !without.contains(name)).chain(sizes) {
         let text = report(&format!("--stop-at-states 1 check {model} --liveness"), 3);
-        assert!(
-            text.contains("\nLiveness is undecided.\n"),
-            "{model}: {text}"
-        );
+        assert!(text.contains("\n  ? liveness "), "{model}: {text}");
     }
 }
 
@@ -80,8 +76,7 @@ fn the_added_flags_make_liveness_hold() {
         "write-once --clients 0:wx",
     ] {
         let text = report(&format!("check {model} --liveness"), 0);
-        let holds = |line: &str| line.starts_with("holds") && line.contains(" liveness ");
-        assert!(text.lines().any(holds), "{text}");
+        text.assert_contains("\n  ✓ liveness ");
     }
 }
 
@@ -120,8 +115,7 @@ fn an_undecided_search_keeps_its_witnesses_and_offers_commands_that_run() {
     ] {
         let text = report(&format!("--stop-at-states 1500 check {check}"), 3);
         assert!(text.contains("was still finding "), "{text}");
-        let has_witness = |line: &str| line.starts_with("holds") && line.contains("reachability");
-        assert!(text.lines().any(has_witness), "{text}");
+        text.assert_contains("\n  ✓ witness ");
         let commands = text
             .lines()
             .filter_map(|line| line.split_once("cargo catalogue "));
@@ -142,7 +136,7 @@ fn an_undecided_search_keeps_its_witnesses_and_offers_commands_that_run() {
 fn every_expected_violation_of_an_instance_has_a_reason() {
     let mut count = 0;
     for model in MODELS {
-        let (presentation, flags) = (model.presentation(), no_flags(*model));
+        let presentation = model.presentation();
         for listed in model.instances() {
             let opened = model
                 .open(&model.selection().in_instance(listed.instance))
@@ -161,6 +155,23 @@ fn every_expected_violation_of_an_instance_has_a_reason() {
 fn a_counterexample_ends_with_the_parts_that_its_property_reads() {
     let told = report("check 3pc --instance partition", 0);
     told.assert_contains("In this run, coordinator commits t1.1, and participant 2 aborts t1.1.");
+}
+
+#[test]
+fn a_report_names_the_arguments_that_repeat_it() {
+    let given = "primary-backup --instance reads-anywhere --clients 0:wx,ry/1:wy,rx \
+                 --clients 0:wx/1:rx --restarts false";
+    let (_, text) = interleaved(&format!("check {given}"));
+    let (_, rest) = text
+        .split_once("Explore: cargo catalogue explore ")
+        .unwrap();
+    let (printed, _) = rest.split_once(" --quorate").unwrap();
+    let [first, again] = [given, printed].map(|arguments| {
+        let check = format!("check {arguments} --format json");
+        json_lines(&models(&words(&check))).remove(0)
+    });
+    assert_eq!(again["parameters"], first["parameters"]);
+    assert_eq!(again["states"], first["states"]);
 }
 
 #[test]

@@ -72,7 +72,10 @@ fn head_has_the_status_and_the_fields_of_get_on_both_pages() {
                 )
             });
             for name in ["Content-Type", "Content-Length", "Location"] {
-                assert_eq!(field(&get, name), field(&head, name), "{path}");
+                // The status grows while the page's search runs.
+                if (path, name) != ("/.status", "Content-Length") {
+                    assert_eq!(field(&get, name), field(&head, name), "{path}");
+                }
             }
         }
         assert_status(&explorer, "HEAD / HTTP/1.1||", 400);

@@ -114,7 +114,7 @@ fn a_mutants_report_is_a_run_that_a_person_can_read_and_says_where_to_see_it() {
         " crashes",
         "coordinator receives Begin from client",
         "In this run, ",
-        "cargo catalogue explore three-phase-commit --mutant own-abort-not-forced",
+        "cargo catalogue explore 3pc --mutant own-abort-not-forced",
         "http://127.0.0.1:3000/?model=three-phase-commit&mutant=own-abort-not-forced#/steps/0/",
     ]);
 }
@@ -154,7 +154,7 @@ fn a_search_out_of_memory_is_exit_code_3_and_says_so_and_decides_nothing() {
         assert_eq!(json_lines(&output)[0]["stopped"], "at the memory limit");
         let output = models(&[&large[..], &limit].concat());
         let text = String::from_utf8_lossy(&output.stdout);
-        assert!(text.contains("1 instance UNDECIDED"), "{text}");
+        assert!(text.contains("\nUNDECIDED: "), "{text}");
         assert!(!text.contains("FAILED"), "{text}");
     }
 }
@@ -248,11 +248,10 @@ fn the_number_of_threads_does_not_change_the_report() {
 #[test]
 fn deep_adds_only_the_deep_instances() {
     let checked = |flags: &str| {
-        let output = models(&words(&format!(
-            "check 2pc --stop-at-states 1 --format json{flags}"
-        )));
-        let lines = json_lines(&output).into_iter();
-        Vec::from_iter(lines.filter_map(|it| it["instance"].as_str().map(str::to_owned)))
+        let output = exits_with(0, &words(&format!("check 2pc --list{flags}")));
+        let text = String::from_utf8(output.stdout).unwrap();
+        let instances = text.lines().filter_map(|it| it.split_once("--instance "));
+        Vec::from_iter(instances.map(|(_, name)| name.to_owned()))
     };
     let (usual, mut deep) = (checked(""), checked(" --deep"));
     assert!(usual.len() > 1 && usual.iter().all(|it| deep.contains(it)));
@@ -261,9 +260,9 @@ fn deep_adds_only_the_deep_instances() {
     assert_eq!(deep, ["large-refinement"]);
     assert_refused(
         &words("check raft --deep --instance actors"),
-        &["omit --instance"],
+        &["--deep applies to the default checks"],
     );
-    assert_refused(&words("mutants --deep"), &["only to check"]);
+    assert_refused(&words("mutants --deep"), &["unexpected argument '--deep'"]);
 }
 
 #[test]
@@ -383,7 +382,7 @@ fn explore_says_what_it_serves_and_where_and_serves_the_model_there() {
     let arguments = words("explore two-phase-commit --address 127.0.0.1:0");
     let mut explorer = Running::start_piped(command_of(PROGRAM, arguments));
     let named = explorer.line();
-    named.assert_starts_with("two-phase-commit, instance default;");
+    named.assert_starts_with("Two-phase commit: 5 participants,");
     let stdout = explorer.child.stdout.take().expect("a pipe");
     let mut said = String::new();
     BufReader::new(stdout)
@@ -498,10 +497,9 @@ fn a_claim_about_fair_runs_comes_with_its_fairness_and_a_run_that_goes_on_for_ev
     let text = models(&check);
     let text = String::from_utf8_lossy(&text.stdout);
     text.assert_contains_all(&[
-        "assumes fairness of:\n  delivery",
-        "(weak)",
+        "fairness    delivery on each link (weak)",
         "stutters forever",
-        "explore two-phase-commit",
+        "explore 2pc --instance gone-for-good",
     ]);
 }
 

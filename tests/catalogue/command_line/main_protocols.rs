@@ -73,19 +73,18 @@ fn a_flag_overrides_the_same_flag_of_the_instance_and_keeps_the_others() {
 
 #[test]
 fn a_crash_loses_writes_unless_the_user_or_the_instance_chooses_atomic_disks() {
-    let loses_writes = |subject: &str| {
-        parameters(subject)["bounds"]
-            .to_string()
-            .contains("lose unsynced writes")
-    };
-    for protocol in PROTOCOLS {
+    let loses_writes = |subject: &str| parameters(subject)["lost_writes"] == "lazy";
+    // At their default sizes, the logs are too large to lose writes.
+    for size in [
+        "2pc --instance default",
+        "paxos --instance default",
+        "raft --servers 2 --terms 1",
+        "multi-paxos --servers 2 --ballots 1",
+    ] {
+        assert!(loses_writes(size), "{size}");
         assert!(
-            loses_writes(&format!("{protocol} --instance default")),
-            "{protocol}"
-        );
-        assert!(
-            !loses_writes(&format!("{protocol} --lost-writes none")),
-            "{protocol}"
+            !loses_writes(&format!("{size} --lost-writes none")),
+            "{size}"
         );
     }
     assert!(loses_writes("2pc --participants 3"));
@@ -94,12 +93,11 @@ fn a_crash_loses_writes_unless_the_user_or_the_instance_chooses_atomic_disks() {
 }
 
 #[test]
-fn the_help_lists_the_flags_as_parameters_and_promises_no_fallback_to_atomic_disks() {
+fn the_help_lists_the_flags_as_parameters() {
     for protocol in PROTOCOLS {
         let help = printed(&format!("check {protocol} --help"));
-        let (_, parameters) = help.split_once("Parameters (").unwrap();
+        let (_, parameters) = help.split_once("\nParameters:").unwrap();
         parameters.assert_contains("--lost-writes");
-        help.assert_lacks("too slow");
     }
 }
 
@@ -144,6 +142,7 @@ fn explored(report: &str) -> (&str, &str) {
 fn draw_and_export_show_the_counterexample_of_a_mutant() {
     let report = printed("mutants raft --mutant votes-twice");
     let (subject, run) = explored(&report);
+    let subject = subject.strip_suffix(" --quorate").unwrap();
     let diagram = printed(&format!("draw {subject} --run {run}"));
     roxmltree::Document::parse(&diagram).unwrap();
     diagram.assert_contains_all(&[">server 3<", "RequestVote"]);

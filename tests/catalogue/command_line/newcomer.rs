@@ -16,10 +16,12 @@ fn a_reduction_that_has_nothing_to_remove_does_not_fail_a_check() {
 
 #[test]
 fn each_finished_instance_shows_its_verdict() {
-    let output = models(&words("check sketches --stop-at-states 100"));
-    let log = String::from_utf8(output.stderr).unwrap();
-    assert!(log.contains(" sketches 2pc-empty: passed, "), "{log}");
-    log.assert_contains(" sketches paxos-accepted: UNDECIDED, ");
+    let output = models(&words("check sketches --stop-at-states 100 --verbose"));
+    let text = String::from_utf8(output.stdout).unwrap();
+    for (instance, verdict) in [("2pc-empty", "passed "), ("paxos-accepted", "UNDECIDED ")] {
+        let line = text.lines().find(|line| line.ends_with(instance));
+        line.expect(&text).assert_starts_with(verdict);
+    }
 }
 
 /// Starts a search that is too large to finish, and returns the first line that reports a
@@ -27,7 +29,7 @@ fn each_finished_instance_shows_its_verdict() {
 fn announcement(arguments: &str) -> String {
     let arguments = format!("{arguments} --threads 1 --time 100");
     let mut check = Running::start(command_of(PROGRAM, words(&arguments)));
-    let line = check.says("violated");
+    let line = check.says(": ✗ ");
     check.assert_is_running();
     line
 }
@@ -35,10 +37,12 @@ fn announcement(arguments: &str) -> String {
 #[test]
 fn a_violation_is_announced_while_the_search_goes_on() {
     let sketch = "check sketches --instance 2pc --crashes 9 --members 3 --rounds 9";
-    assert!(announcement(sketch).contains("sketches 2pc: violated: "));
+    let unexpected = announcement(sketch);
+    unexpected.assert_starts_with("sketches 2pc");
+    unexpected.assert_contains("(violated)");
     let expected =
         announcement("check ledger --instance asynchronous --transfers 2 --restarts true");
-    assert!(expected.contains(": violated (expected): "), "{expected}");
+    expected.assert_contains("(expected)");
 }
 
 #[test]
@@ -50,7 +54,11 @@ fn a_search_by_subsumption_announces_a_violation() {
     )));
     assert!(json_lines(&output)[0]["tuples"].is_number());
     let log = String::from_utf8(output.stderr).unwrap();
-    assert_eq!(log.matches("violated: Linearizability").count(), 1, "{log}");
+    assert_eq!(
+        log.matches("✗ Linearizability (violated)").count(),
+        1,
+        "{log}"
+    );
 }
 
 #[test]
@@ -67,7 +75,7 @@ fn explore_accepts_the_flags_of_check_before_and_after_the_model() {
             "{arguments}"
         );
     }
-    assert_refused(&words("explore --liveness"), &["--liveness needs a model"]);
+    assert_refused(&words("explore --liveness"), &["need a model"]);
     assert_refused(
         &words("explore raft --property typo"),
         &["no property 'typo'"],
@@ -126,9 +134,9 @@ fn no_unknown_flag_leads_to_the_tip_deep() {
 
 #[test]
 fn the_values_of_paxos_are_letters_in_reports_diagrams_and_panels() {
-    let (_, run) = interleaved("mutants paxos --mutant counts-old-promises");
+    let (_, run) = interleaved("mutants paxos --mutant counts-old-promises --verbose");
     let (_, diagram) = interleaved("draw paxos --run 0/1");
-    let (_, sketch) = interleaved("check sketches --instance paxos-accepted");
+    let (_, sketch) = interleaved("check sketches --instance paxos-accepted --verbose");
     let panels = Explorer::start("paxos")
         .json("GET /api/run/0/1")
         .to_string();

@@ -1,5 +1,6 @@
 //! Tests the order of parameters and instances in `--help`, in `list` and in the Explorer's API.
 
+use quorate_checker::entry::Purpose;
 use quorate_models::catalogue::MODELS;
 
 use super::models;
@@ -21,7 +22,7 @@ fn every_model_with_its_own_flags_has_five_main_parameters_and_a_group_for_each_
     // The four main protocols come first, and have the flags and groups of `cargo actors check`.
     for model in &MODELS[4..] {
         let (name, groups) = (model.name(), model.presentation().parameter_groups);
-        let command = model.flags(clap::Command::new(name));
+        let command = model.flags(Purpose::Check, clap::Command::new(name));
         let flags: Vec<&str> = command
             .get_arguments()
             .flat_map(|it| it.get_long())
@@ -52,7 +53,7 @@ fn help_shows_the_headline_instances_and_the_main_parameters_first() {
         "Headline instances: default, three, partition",
         "Main parameters:",
         "Faults:",
-        "--threads",
+        "--time ",
     ];
     assert!(
         parts.map(|it| help.find(it).expect(it)).is_sorted(),
@@ -77,9 +78,11 @@ fn list_and_the_api_begin_with_the_headline_instances_of_each_model() {
     let paxos = explorer.json("GET /api/models?model=paxos");
     assert_eq!(paxos, serde_json::json!([all[1]]));
     let list = printed(&["list", "paxos"]);
-    assert_eq!(list.lines().nth(2), Some("Headline instances:"));
+    let heading = "Headline instances (* is checked only on request):";
+    assert_eq!(list.lines().nth(2), Some(heading));
+    let names = section(&list, heading).into_iter();
     assert_eq!(
-        serde_json::json!(section(&list, "Headline instances:")),
+        serde_json::json!(Vec::from_iter(names.map(|it| it.trim_end_matches('*')))),
         paxos[0]["sections"]["headline"]
     );
 }

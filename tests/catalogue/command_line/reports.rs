@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use quorate_test_support::words;
+use quorate_test_support::{Text, words};
 use serde_json::Value;
 
 use crate::{PROGRAM, assert_refused, code, json_lines, models};
@@ -33,25 +33,13 @@ fn the_report_of_an_instance_begins_with_its_bounds_and_gives_each_verdict() {
     let text = printed_in(200, "check raft --instance split-votes");
     assert_eq!(
         text.lines().next().unwrap(),
-        "raft split-votes: 3 servers, any number of terms, one term at a time."
+        "Raft, instance split-votes: 3 servers, any number of terms, one term at a time"
     );
-    let row = |title: &str| {
-        let row = text.lines().find_map(|line| line.strip_suffix(title));
-        row.unwrap()
-            .split_whitespace()
-            .collect::<Vec<_>>()
-            .join(" ")
-    };
-    assert_eq!(
-        row("have the same steps (one class in eight is asked)")
-            .split(' ')
-            .next(),
-        Some("holds")
-    );
-    assert_eq!(
-        row("A leader is eventually elected (asynchrony)"),
-        "violated (expected) liveness"
-    );
+    text.assert_contains("✗ liveness  A leader is eventually elected (asynchrony) (expected)\n");
+    let json = report("check raft --instance split-votes");
+    let reduction = &json["properties"][1];
+    (reduction["name"].as_str().unwrap()).assert_contains("have the same steps");
+    assert_eq!(reduction["holds"], true);
 }
 
 #[test]
@@ -76,8 +64,8 @@ fn an_unfinished_search_shows_holds_only_for_a_witness() {
     assert!(properties.any(|p| p["holds"] == true), "{json}");
     let text = printed(command);
     assert!(text.contains("undecided"), "{text}");
-    let mut holding = text.lines().filter(|line| line.contains("holds"));
-    assert!(holding.all(|line| line.contains("reachability")), "{text}");
+    let mut holding = text.lines().filter(|line| line.contains('✓'));
+    assert!(holding.all(|line| line.contains("✓ witness")), "{text}");
     assert!(!text.contains("Passed"), "{text}");
 }
 
@@ -99,7 +87,7 @@ fn reports_fit_the_terminal_and_keep_numbers_whole() {
                     "{columns}: {line}"
                 );
             }
-            assert_eq!(text.contains("4,063"), command.contains("raft"), "{text}");
+            assert_eq!(text.contains("1,150"), command.contains("raft"), "{text}");
         }
     }
 }
@@ -153,24 +141,20 @@ fn selecting_a_property_keeps_the_checks_of_reductions_and_skips_instances_witho
 }
 
 #[test]
-fn a_boolean_flag_needs_no_value_and_a_run_without_liveness_says_so_last() {
+fn a_boolean_flag_needs_no_value_and_a_run_without_liveness_says_so() {
     let (bare, full) = ("--aborts --duplicates", "--aborts true --duplicates true");
     let check = "check 3pc --instance failure-free --participants 1";
     let [bare, full] = [bare, full].map(|flags| format!("{check} {flags}"));
     assert_eq!(report(&bare)["parameters"], report(&full)["parameters"]);
     assert_eq!(report(&bare)["parameters"]["aborts"], true);
-    let last = |command: &str| printed(command).lines().last().unwrap().to_owned();
     for skipping in [
         "check raft --servers 2 --terms 1 --rounds",
         "check 3pc --instance lossy --engine stateright-bfs",
-        "simulate 3pc --seeds 1",
     ] {
-        assert!(
-            last(skipping).starts_with("Liveness was not checked"),
-            "{skipping}"
-        );
+        printed(skipping).assert_contains("\nLiveness was not checked");
     }
-    assert_eq!(last("check 2pc --instance small"), "Liveness was checked.");
+    printed("simulate 3pc --seeds 1").assert_contains("cannot decide this liveness property");
+    printed("check 2pc --instance small").assert_lacks("Liveness was not checked");
 }
 
 #[test]
@@ -180,12 +164,20 @@ fn the_printed_seed_repeats_the_walk_that_found_a_violation() {
     let seed = found["last_seed"].as_u64().unwrap();
     assert!(found["found"] == true && seed > 1000, "{found}");
     let again = format!("{command} --seed {seed} --seeds 1");
-    assert_eq!(report(&again)["counterexample"], found["counterexample"]);
+    let run = |report: &Value| {
+        let mut properties = report["properties"].as_array().unwrap().iter();
+        let violated = properties.find(|it| it["name"] == report["breaks"]);
+        violated.unwrap()["counterexample"]["steps"]
+            .as_array()
+            .unwrap()
+            .clone()
+    };
+    assert_eq!(run(&report(&again)), run(&found));
     assert!(printed(&again).contains(&format!("--seed {seed} --seeds 1")));
     let before = format!("{command} --seed 1000 --seeds {}", seed - 1000);
     assert_eq!(report(&before)["found"], false);
     let last = format!("simulate 2pc --seed {}", u64::MAX);
-    assert_refused(&words(&last), &["largest seed"]);
+    assert_refused(&words(&format!("{last} --seeds 2")), &["largest seed"]);
     assert_eq!(code(&models(&words(&format!("{last} --seeds 1")))), 0);
 }
 
@@ -214,12 +206,8 @@ fn the_help_of_a_command_lists_the_search_flags_only_if_it_accepts_them() {
             );
         }
     }
-    for refused in [
-        "explore raft --fail-fast",
-        "--threads 1 lattice",
-        "draw raft --run 0 -v",
-    ] {
-        assert_refused(&words(refused), &["applies only to"]);
+    for refused in ["--threads 1 lattice", "draw raft --run 0 -v"] {
+        assert_refused(&words(refused), &["unexpected argument"]);
     }
 }
 

@@ -26,17 +26,18 @@ fn a_model_is_summarised_before_the_next_one_is_reported() {
     let except: String = others.map(|name| format!(" --except {name}")).collect();
     // Use one thread. A second thread could start on the ledger before three-phase commit is done.
     let (_, text) = interleaved(&format!("--stop-at-states 100 --threads 1 check{except}"));
-    let (before, after) = text.split_once("Three-phase commit: ").expect(&text);
+    let heading = "Three-phase commit: non-blocking";
+    let (before, after) = text.split_once(heading).expect(&text);
     assert!(
-        !before.contains(" ledger ") && after.contains(" ledger default: "),
+        !before.contains(" ledger ") && after.contains(" ledger --instance default"),
         "{text}"
     );
-    assert!(!after.contains("Three-phase commit: "), "{text}");
+    assert!(!after.contains(heading), "{text}");
 }
 
 #[test]
 fn a_report_names_subsumption_and_a_flag_turns_it_off() {
-    let check = "check 3pc --instance asynchronous --participants 1";
+    let check = "check 3pc --instance asynchronous --participants 1 --verbose";
     let subsumed = " distinct apart from their messages in flight)";
     let (status, text) = interleaved(check);
     assert_eq!(status, Some(0), "{text}");

@@ -17,8 +17,12 @@ pub struct Explorer {
 }
 
 impl Explorer {
+    /// Serves Quorate's page, unless `arguments` choose Stateright's.
     pub fn start(arguments: &str) -> Self {
-        Self::start_after(":", arguments)
+        if arguments.contains("--stateright") || arguments.contains("--quorate") {
+            return Self::start_after(":", arguments);
+        }
+        Self::start_after(":", &format!("{arguments} --quorate"))
     }
 
     /// Runs `command` in a shell, and then replaces that shell with the Explorer.
@@ -84,7 +88,7 @@ fn the_limits_of_the_command_line_stop_the_search_of_both_pages() {
 
 #[test]
 fn the_server_responds_again_after_it_has_run_out_of_file_descriptors() {
-    let explorer = Explorer::start_after("ulimit -n 12", "2pc");
+    let explorer = Explorer::start_after("ulimit -n 12", "2pc --quorate");
     let connect = || TcpStream::connect(&explorer.host).unwrap();
     let idle: Vec<TcpStream> = std::iter::repeat_with(connect).take(40).collect();
     if cfg!(target_os = "linux") {
@@ -111,7 +115,7 @@ fn the_front_page_has_cards_unless_the_command_line_names_a_model() {
         |arguments| Explorer::start(arguments).json("GET /api/front")["shows_cards"].take();
     assert_eq!([shows_cards(""), shows_cards("raft")], [true, false]);
     let parameters = Explorer::start("raft --servers 2 --deployed").json("GET /api/parameters");
-    let query = "model=raft&instance=default&--servers=2&--deployed=";
+    let query = "model=raft&--servers=2&--deployed=";
     assert_eq!(parameters["query"], query);
 }
 

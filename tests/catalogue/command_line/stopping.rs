@@ -27,9 +27,9 @@ fn ctrl_c_stops_a_search_which_still_reports() {
 }
 
 #[test]
-fn ctrl_c_skips_the_remaining_instances_and_mutants() {
+fn ctrl_c_skips_the_remaining_checks_and_mutants() {
     for (arguments, noun) in [
-        (&[][..], "instances"),
+        (&[][..], "checks"),
         (&["mutants", "--format", "json"], "mutants"),
     ] {
         let (status, text) = interrupted(arguments);

@@ -1,16 +1,18 @@
 //! Parameters of all models: each is a flag, which changes nothing else.
 
-use clap::{ArgMatches, Args, Command};
-use quorate_checker::entry::{Subject, no_flags};
-use quorate_checker::instances::{Instance, json, with_flags};
+use clap::{Args, Command};
+use quorate_checker::instances::Instance;
 use quorate_models::catalogue::MODELS;
 use quorate_models::{ledger, registers, sketches, three_phase_commit};
 use serde::Serialize;
 
-fn parsed<P: Args>(flags: &[&str]) -> ArgMatches {
+/// The parameters as JSON, after `flags` have overridden them.
+fn with_flags<P: Args + Serialize>(mut parameters: P, flags: &[&str]) -> serde_json::Value {
     let parser = P::augment_args_for_update(Command::new("model").no_binary_name(true));
     let parsed = parser.try_get_matches_from(flags);
-    parsed.unwrap_or_else(|error| panic!("{flags:?}: {error}"))
+    let updated = parsed.and_then(|it| parameters.update_from_arg_matches(&it));
+    updated.unwrap_or_else(|error| panic!("{flags:?}: {error}"));
+    serde_json::to_value(parameters).unwrap()
 }
 
 /// Gives no flag, and each flag alone, in place of the parameters of each instance.
@@ -23,9 +25,9 @@ where
         name, parameters, ..
     } in instances
     {
-        let before = json(&parameters);
-        let unchanged = with_flags(parameters.clone(), &parsed::<P>(&[])).expect("no flag");
-        assert_eq!(json(&unchanged), before, "{name} without a flag");
+        let before = serde_json::to_value(&parameters).unwrap();
+        let unchanged = with_flags(parameters.clone(), &[]);
+        assert_eq!(unchanged, before, "{name} without a flag");
         for flag in parser.get_arguments() {
             let id = flag.get_id().as_str();
             let named: Vec<String> = flag
@@ -39,11 +41,10 @@ where
             };
             for value in values {
                 let long = format!("--{}", flag.get_long().expect("a flag has a long name"));
-                let flags = parsed::<P>(&[&long, &value]);
-                let after = with_flags(parameters.clone(), &flags).expect("a value of this flag");
+                let after = with_flags(parameters.clone(), &[&long, &value]);
                 let mut expected = before.clone();
                 expected[id] = value.parse().unwrap_or_else(|_| value.clone().into());
-                assert_eq!(json(&after), expected, "{name} with {long} {value}");
+                assert_eq!(after, expected, "{name} with {long} {value}");
             }
         }
     }

@@ -3,14 +3,15 @@
 use quorate_actors::selection::{Method, Row};
 use quorate_checker::Settings;
 use quorate_checker::cli::{AddedCommand, Format};
+use quorate_checker::entry::Purpose;
 use quorate_checker::report::Outcome;
 use quorate_models::catalogue;
 use quorate_models::museum::{EXHIBITS, Exhibit, MuseumCommand};
 
 /// The flags that detect the exhibit's bug, if its model is one of `cargo actors`.
 fn size_of(exhibit: &Exhibit) -> Option<&'static str> {
-    let mut sizes = exhibit.main_model()?.mutant_sizes().into_iter();
-    sizes.find_map(|(mutant, size)| (mutant == exhibit.mutant).then_some(size))
+    let mut planted = exhibit.main_model()?.planted().into_iter();
+    Some(planted.find(|it| it.name == exhibit.mutant)?.size)
 }
 
 /// The search of the default run that has the exhibit's size.
@@ -49,10 +50,9 @@ fn the_row_of_each_exhibit_detects_its_bug() {
         let Some(row) = row_of(exhibit) else {
             continue;
         };
-        let flags = format!("{} --mutant={}", row.flags, exhibit.mutant);
-        let is_early = row.command().contains("--early-safety");
-        let planted = row.sized_model().at(&flags).with_early_safety(is_early);
-        let mutant = planted.mutant().unwrap().unwrap();
+        let flags = format!("{} --mutant={}", row.model_flags(), exhibit.mutant);
+        let planted = row.sized_model().at(&flags);
+        let mutant = planted.label(Purpose::Check).mutant.unwrap();
         let settings = Settings {
             properties: Some(&[mutant.breaks]),
             fails_fast: true,

@@ -22,11 +22,12 @@ fn exactly_the_instances_outside_all_tiers_are_listed_as_not_run_regularly() {
             let is_tested = model.name() == "sketches" && TESTED_SKETCHES.contains(name)
                 || name == "refinement-walks" && TESTED_WALKS.contains(name)
                 || TESTED_TOURS.contains(&format!("(\"{}\", \"{name}\")", model.name()));
-            // `cargo actors` checks this size, with atomic disks if lost writes take too long.
-            if name == "default" && mutants.iter().all(|it| it.instance == "actors") {
+            // `cargo actors` checks this size, with atomic disks only if lost writes take too long.
+            if name == "actors" {
                 continue;
             }
             // tests/catalogue/models/mutants.rs checks the instance of each mutant without the mutant.
+            // For a main protocol, that is the default size, which `cargo actors` checks.
             if !listed.is_deep && !is_tested && mutants.iter().all(|it| it.instance != name) {
                 outside.push(format!("{} --instance {name}", model.name()));
             }

@@ -2,13 +2,12 @@
 
 use itertools::Itertools;
 use quorate_actors::selection::Model;
-use quorate_checker::entry::{Subject, no_flags};
 use quorate_models::catalogue::MODELS;
 
 #[test]
 fn every_property_of_every_instance_and_mutant_has_a_title_of_its_own() {
     for model in MODELS {
-        let (presentation, flags) = (model.presentation(), no_flags(*model));
+        let presentation = model.presentation();
         let mut names = Vec::new();
         let mut instances = model.instances();
         // The properties of `cargo actors` have names that are written for people, and no titles.

@@ -3,7 +3,6 @@
 use itertools::Itertools;
 use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::{Output, Record, Request, TransactionId};
-use quorate_checker::entry::{Subject, parsed_flags};
 use quorate_checker::explorer::{Exhibit, RunNumbers};
 use quorate_checker::shown::Colours;
 use quorate_models::catalogue;
@@ -15,11 +14,7 @@ const HARSH: &str = "--crashes 1 --recovery true --losses 1 --partition true --l
 
 fn exhibit(model: &str, flags: &str) -> Exhibit {
     let model = catalogue::model(model).unwrap();
-    let flags = parsed_flags(model, flags).unwrap();
-    model
-        .open(Subject::Instance("default"), &flags)
-        .unwrap()
-        .exhibit
+    model.open(&model.selection().with(flags)).unwrap().exhibit
 }
 
 /// The actions that can follow a run, each with its number and its sentence.

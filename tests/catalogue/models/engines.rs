@@ -14,7 +14,7 @@ fn check(model: &str, instance: &str, engine: Engine) -> Report {
     named::check(model, instance, "", &settings).expect("a listed instance")
 }
 
-/// A row of the table of tests/catalogue/models/counts.md: the counts of Quorate's own search. `tools/checks` compares the table with a run.
+/// A row of the table of tests/catalogue/models/counts.md: the counts of Quorate's own search. `tools/checks` compares its states with a run.
 #[derive(Debug)]
 struct Row {
     states: usize,
@@ -65,11 +65,16 @@ fn compare(sizes: std::ops::RangeInclusive<usize>) -> usize {
         if !sizes.contains(&ours.states) {
             continue;
         }
+        let own = check(listed.model, listed.instance, Engine::Quorate);
+        assert_eq!(
+            (own.states.generated, own.properties.len()),
+            (ours.generated, ours.claims),
+            "{} {}: `tools/checks --write` updates the table",
+            listed.model,
+            listed.instance
+        );
         // Subsumption counts only the maximal states.
-        if check(listed.model, listed.instance, Engine::Quorate)
-            .tuples
-            .is_some()
-        {
+        if own.tuples.is_some() {
             continue;
         }
         let breadth_first = (ours.states <= BREADTH_FIRST_MAX).then_some(Engine::StaterightBfs);

@@ -4,6 +4,7 @@
 //! the line about refinement.
 
 use quorate_checker::Settings;
+use quorate_checker::presentation::Headline;
 use quorate_models::catalogue::MODELS;
 
 use crate::named;
@@ -31,14 +32,24 @@ const MUTANTS: &[(&str, &str)] = &[
     ("sketches", ""),
 ];
 
+/// The property of a line that holds, and the instance whose bounds the line shows. The fields of
+/// `Headline` are private, so this function reads them from its `Debug` output.
+fn example(headline: &Headline) -> Option<(&'static str, Option<&'static str>)> {
+    let text: &'static str = format!("{headline:?}").leak();
+    let after = |start: &str| text.split_once(start)?.1.split('"').next();
+    let instance = after("bounds_of: Some(\"").or_else(|| after("instance: Some(\""));
+    let property = after("property: \"").unwrap();
+    text.contains("expected: true")
+        .then_some((property, instance))
+}
+
 #[test]
 fn a_mutant_violates_each_property_of_the_summary_in_the_instance_whose_bounds_it_shows() {
     let mut survivors = Vec::new();
     for entry in MODELS {
         let presentation = entry.presentation();
-        let lines = presentation.headlines.iter();
-        let lines = lines.filter_map(|it| it.example());
-        let lines: Vec<_> = lines.filter(|it| it.1 != Some("actors")).collect();
+        let lines = presentation.headlines.iter().filter_map(example);
+        let lines: Vec<_> = lines.filter(|it| it.0 != "refinement").collect();
         let (_, names) = MUTANTS.iter().find(|it| it.0 == entry.name()).unwrap();
         assert_eq!(names.split_whitespace().count(), lines.len(), "{lines:?}");
         for ((breaks, instance), name) in lines.into_iter().zip(names.split_whitespace()) {

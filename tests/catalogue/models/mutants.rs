@@ -6,7 +6,7 @@ use quorate::protocol::Protocol;
 use quorate_actors::mutants::Mutant;
 use quorate_actors::selection::Model;
 use quorate_checker::Settings;
-use quorate_checker::entry::Entry;
+use quorate_checker::entry::{Entry, Purpose};
 use quorate_checker::report::Outcome;
 use quorate_models::catalogue::MODELS;
 use quorate_models::{replication, roster, three_phase_commit};
@@ -34,6 +34,10 @@ fn assert_finds_every_mutant(model: &dyn Entry) {
     assert_eq!(model.mutants().is_empty(), model.name() == "sketches");
     for mutant in model.mutants() {
         let name = mutant.mutant;
+        // `tests/actors` finds the mutants that need random runs.
+        if model.purpose_of_mutant(name) != Purpose::Check {
+            continue;
+        }
         let report = model.check_mutant(name, &Settings::default()).unwrap();
         assert!(report.found, "{name} survives");
         // A missing witness has no run. The run to a failed assertion has no last state, and
@@ -58,10 +62,10 @@ fn every_mutant_of_a_main_protocol_is_found_at_its_size() {
     }
 }
 
-/// The default run and `--deep` check their own instances.
+/// The default run and `--deep` check their own instances, and the sizes of the main protocols.
 #[test]
 fn the_published_protocol_breaks_nothing_in_the_instances_of_the_mutants() {
-    for model in MODELS {
+    for model in MODELS.iter().filter(|it| !is_main_protocol(**it)) {
         let mutants = model.mutants();
         for listed in model.instances().iter().filter(|it| !it.by_default) {
             let name = listed.instance;

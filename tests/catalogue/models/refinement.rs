@@ -3,7 +3,7 @@
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::Configuration;
 use quorate_actors::selection::Model;
-use quorate_checker::entry::{Subject, parsed_flags};
+use quorate_checker::entry::Purpose;
 use quorate_checker::report::{Outcome, PropertyReport, Report};
 use quorate_checker::{Search, Settings, Walks};
 use quorate_models::catalogue::model;
@@ -132,9 +132,13 @@ fn long_random_walks_refine_the_abstract_protocols_and_reach_every_witness() {
 #[test]
 fn the_flag_checks_the_actor_model_at_the_size_of_the_instance() {
     let flags = "--refinement --servers 2 --commands 0";
-    let report = named::check("raft", "default", flags, &Settings::default()).unwrap();
+    let raft = model("raft").unwrap();
+    let built = raft
+        .build(&raft.selection().with(flags), Purpose::Check)
+        .unwrap();
+    let report = built.report(&Settings::default());
     assert_eq!(verdict(&report, REFINES).holds, Some(true));
-    let bounds = (model("raft").unwrap().presentation().bounds)(&report.parameters);
+    let bounds = built.label.bounds;
     bounds.assert_starts_with("2 servers, 2 terms, 0 commands, crashes lose unsynced writes");
 }
 
@@ -155,8 +159,8 @@ fn the_flag_is_refused_with_a_feature_that_the_abstract_protocol_lacks() {
         ("ledger", "true --timers accurate", "--timers asynchronous"),
     ] {
         let entry = model(name).expect("a model");
-        let parsed = parsed_flags(entry, &format!("--refinement {flags}")).unwrap();
-        let refused = entry.open(Subject::Instance("default"), &parsed).err();
+        let selection = entry.selection().with(&format!("--refinement {flags}"));
+        let refused = entry.open(&selection).err();
         refused.expect(flags).0.assert_contains(reason);
     }
 }

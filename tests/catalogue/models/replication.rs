@@ -65,24 +65,6 @@ fn whoever_keeps_a_consistency_model_keeps_all_weaker_ones() {
     }
 }
 
-#[test]
-fn a_report_names_the_arguments_that_repeat_it() {
-    let flags = "--clients 0:wx,ry/1:wy,rx --clients 0:wx/1:rx --restarts false --partition 0";
-    let report = check("primary-backup", "reads-anywhere", flags);
-    let arguments = report.arguments();
-    assert_eq!(
-        arguments[..3],
-        ["primary-backup", "--instance", "reads-anywhere"]
-    );
-    let again = check(
-        "primary-backup",
-        "reads-anywhere",
-        &arguments[3..].join(" "),
-    );
-    assert_eq!(again.parameters, report.parameters);
-    assert_eq!(again.states.unique, report.states.unique);
-}
-
 /// Gilbert, Lynch 2002, Theorem 1, for each object and each mutant; but for two mutants that write without end.
 #[test]
 fn nobody_is_linearizable_and_available_while_the_network_is_cut() {

@@ -2,7 +2,6 @@
 
 use itertools::Itertools;
 use quorate_checker::Settings;
-use quorate_checker::entry::{Subject, no_flags};
 use quorate_checker::explorer::{Exhibit, RunNumbers, ShownRun};
 use quorate_checker::report::Outcome;
 use quorate_checker::shown::{Colours, Panel};
@@ -79,10 +78,8 @@ fn texts(value: &Value) -> Vec<&str> {
 fn no_text_of_the_page_is_in_rusts_syntax() {
     for &entry in MODELS {
         for listed in entry.instances() {
-            let subject = Subject::Instance(listed.instance);
-            let opened = entry
-                .open(subject, &no_flags(entry))
-                .expect("a named instance");
+            let selection = entry.selection().in_instance(listed.instance);
+            let opened = entry.open(&selection).expect("a named instance");
             let run = wander(&opened.exhibit);
             let run = serde_json::to_value(&run).expect("plain data");
             for text in texts(&run) {
@@ -109,10 +106,8 @@ fn the_facts_of_a_process_have_names_and_meanings() {
     // Sketches of protocols have no paper that names their parts.
     for &entry in MODELS.iter().filter(|entry| entry.name() != "sketches") {
         let default = &entry.instances()[0];
-        let subject = Subject::Instance(default.instance);
-        let opened = entry
-            .open(subject, &no_flags(entry))
-            .expect("a named instance");
+        let selection = entry.selection().in_instance(default.instance);
+        let opened = entry.open(&selection).expect("a named instance");
         let states = wander(&opened.exhibit).states;
         let panels = states.iter().flat_map(|state| &state.panels);
         // An actor that holds nothing yet has a fact without a name, such as "empty".

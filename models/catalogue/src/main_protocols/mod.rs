@@ -13,7 +13,7 @@ mod refined;
 
 pub(crate) use entry::MainProtocol;
 use entry::Run;
-use guide::{LIVELOCK, NON_BLOCKING, SPLIT_VOTES};
+use guide::{LIVELOCK, SPLIT_VOTES};
 
 pub(crate) static TWO_PHASE_COMMIT: MainProtocol = MainProtocol {
     name: "two-phase-commit",
@@ -26,13 +26,8 @@ pub(crate) static TWO_PHASE_COMMIT: MainProtocol = MainProtocol {
         check: guide::gone_for_good::check,
     },
     refined: refined::TWO_PHASE_COMMIT,
-    limit: || {
-        Some(Headline::violated_in(
-            NON_BLOCKING,
-            "gone-for-good",
-            "blocks if the coordinator never recovers",
-        ))
-    },
+    // A sentence of `cargo actors` already says that the protocol blocks.
+    limit: || None,
     tables: |name| {
         let participants = usize::from(atomic_commit::cost::PARTICIPANTS);
         let protocol = || {

@@ -43,11 +43,11 @@ properties! {
     ON_A_SUBSET = "a transfer commits on only some of the shards";
 }
 
-/// The line of the catalogue's summary.
+/// The line of the catalogue's summary. Its heading has the default size, which these checks lack.
 pub(crate) fn headline() -> Headline {
     Headline::holds(
         REFINES,
-        "each step refines the abstract protocol that `prove` proves",
+        "in models of other sizes, the code refines the proved protocol",
     )
 }
 
