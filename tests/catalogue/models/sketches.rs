@@ -208,7 +208,8 @@ fn the_page_on_sketches_says_what_each_sketch_violates_in_how_many_steps() {
 
 #[test]
 fn the_guide_names_models_instances_and_mutants_that_there_are() {
-    let commands = GUIDE.lines().filter(|it| it.starts_with("cargo catalogue"));
+    let is_check = |it: &&str| it.starts_with("cargo catalogue") || it.starts_with("cargo actors");
+    let commands = GUIDE.lines().filter(is_check);
     let commands = Vec::from_iter(commands).join("\n");
     let words = commands.split([' ', '\n', '`', ')', ':', ',', ';']);
     let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
