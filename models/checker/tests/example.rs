@@ -43,8 +43,8 @@ fn a_claim_that_fails_is_exit_code_1_and_its_run_is_told_with_the_programs_own_n
     assert_eq!(code(&output), Some(1));
     let told = String::from_utf8(output.stdout).expect("text");
     told.assert_contains_all(&[
-        "no starvation: each client that waits gets the lock: violated",
-        "Explore: lock-server explore lock-server --instance default --server serves-the-last",
+        "no starvation: each client that waits gets the lock (violated)",
+        "Explore: lock-server explore --server serves-the-last",
     ]);
 }
 
@@ -55,20 +55,20 @@ fn a_mutants_counterexample_is_told_with_the_programs_own_name() {
     let told = String::from_utf8(output.stdout).expect("text");
     told.assert_contains_all(&[
         "The following steps repeat forever:",
-        "Explore: lock-server explore lock-server --mutant serves-the-last",
+        "Explore: lock-server explore --mutant serves-the-last",
     ]);
 }
 
 #[test]
 fn random_walks_find_a_mutant_and_say_that_they_prove_nothing_of_the_model() {
     let output = lock_server(&["simulate", "lock-server", "--mutant", "lends-twice"]);
-    assert_eq!(code(&output), Some(0));
+    assert_eq!(code(&output), Some(1));
     let told = String::from_utf8(output.stdout).expect("text");
     assert!(told.contains("violated"), "{told}");
     let output = lock_server(&["simulate", "lock-server", "--seeds", "100"]);
     assert_eq!(code(&output), Some(0));
     let told = String::from_utf8(output.stdout).expect("text");
-    assert!(told.contains("which proves nothing"), "{told}");
+    assert!(told.contains("evidence and no proof"), "{told}");
 }
 
 #[test]
@@ -105,7 +105,7 @@ fn its_mutants_are_found_and_another_is_wrong_usage_that_names_it() {
 #[test]
 fn the_summary_has_the_headline_properties_of_the_model() {
     let told = String::from_utf8(lock_server(&[]).stdout).expect("text");
-    let lines = "  ✓ safety    mutual exclusion\n  ✓ liveness  no client starves\n";
+    let lines = "  ✓ Safety: mutual exclusion.\n  ✓ Liveness: no client starves.\n";
     assert!(told.contains(lines), "{told}");
 }
 

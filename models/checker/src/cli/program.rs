@@ -13,6 +13,7 @@ use super::failure::failure;
 use super::line::CommandLine;
 use crate::families::built::{Built, Label, Purpose};
 use crate::families::check::AnyModel;
+use crate::families::checks::Checks;
 use crate::families::entry::Entry;
 use crate::families::instances::{
     DEFAULT, Instance, instance, json, name_with_changes, parameter_flags, with_flags,
@@ -139,6 +140,13 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Entry for Program<P> {
 
     fn instances(&self) -> Vec<InstanceSummary> {
         vec![self.instance().summary(self.name())]
+    }
+
+    /// The report of the only instance needs no sentence.
+    fn checks(&self) -> Result<Checks, UsageError> {
+        let mut checks = Checks::of_instances(&self.instances(), &self.presentation());
+        checks.summary.lines.clear();
+        Ok(checks)
     }
 
     /// The parameters shape only a search.

@@ -151,7 +151,9 @@ fn model_names(line: &CommandLine) -> Vec<Command> {
     let named = |entry: &&dyn Entry| {
         let name = short_name(*entry);
         let long_name = Some(entry.name()).filter(|it| *it != name);
-        Command::new(name).aliases(long_name).about(entry.summary())
+        Command::new(name)
+            .visible_aliases(long_name)
+            .about(entry.summary())
     };
     line.models.iter().map(named).collect()
 }

@@ -250,9 +250,12 @@ impl Family for Lanes {
     }
 
     fn model(&model: &Self) -> Box<dyn AnyModel> {
-        BUILT.with_borrow_mut(|built| built.push(model.limit.into()));
+        let noted = move || {
+            BUILT.with_borrow_mut(|built| built.push(model.limit.into()));
+            model
+        };
         any_model(move || Claimed {
-            model,
+            model: noted(),
             properties: vec![
                 Property::holds("counts", Condition::sometimes(|_, it: &(_, u32)| it.1 == 1)),
                 Property::holds(

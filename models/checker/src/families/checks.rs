@@ -107,7 +107,7 @@ pub struct Checks {
 impl Checks {
     /// Whether one report says everything.
     pub(crate) fn is_single(&self) -> bool {
-        self.rows.len() == 1 && self.rows == self.reported
+        self.rows.len() == 1 && self.rows == self.reported && self.summary.lines.is_empty()
     }
 
     /// Adds `flags` to each exhaustive search that lacks them.

@@ -5,11 +5,12 @@ use std::ops::ControlFlow;
 use console::style;
 use itertools::Itertools;
 
-use super::finished::{self, Finished};
+use super::finished::{self, Finished, Found};
 use super::pace::Pace;
 use super::results::{draw_first, list, worst};
 use super::sentences::{print_heading, print_sentence, results_of};
 use super::watchdog::Watchdog;
+use crate::cli::advice::Undecided;
 use crate::cli::invocation::Invocation;
 use crate::cli::lanes::in_order;
 use crate::cli::layout::{counted, paragraph};
@@ -22,6 +23,7 @@ use crate::families::checks::{Checks, Row};
 use crate::families::entry::Entry;
 use crate::reports::listed::UsageError;
 use crate::reports::report::Outcome;
+use crate::search::Engine;
 
 pub fn run(
     invocation: &Invocation,
@@ -172,10 +174,13 @@ impl Session<'_> {
             (labels.find_map(|it| it.environment)).inspect(|text| paragraph(text));
             self.print_sentences();
         }
-        if outcome == Outcome::AsExpected {
+        if outcome == Outcome::AsExpected && self.finished.len() == self.checks.reported.len() {
+            conclusion::print_passed(&reports);
+        } else if outcome == Outcome::AsExpected {
             conclusion::print_boundary(&reports);
             paragraph(&format!("{} {}", style("Passed.").green(), self.further()));
         } else {
+            self.print_advice();
             let has_stopped = self.finished.iter().any(|it| it.has_stopped);
             conclusion::print_trouble(outcome, has_stopped, &reports);
         }
@@ -193,6 +198,18 @@ impl Session<'_> {
                     paragraph(SMALLER_SIZE);
                 }
                 finished.print_in_full(line, place == 0, is_verbose);
+            }
+        }
+    }
+
+    /// Suggests what to do about the first undecided search.
+    fn print_advice(&self) {
+        for finished in &self.finished {
+            if let Found::Search(searched) = &finished.result
+                && finished.outcome == Outcome::NotExhausted
+                && searched.report.engine == Engine::Quorate
+            {
+                return Undecided::of(self.invocation, searched).print();
             }
         }
     }
