@@ -1,6 +1,6 @@
 //! Write-once registers on Paxos, with one operation for each client.
 //!
-//! This is the [actor model](crate::replication::model) of [`write_once`](crate::replication::write_once)
+//! This is the actor model of `replication::write_once`
 //! at larger sizes. It checks only safety: the registers are linearizable, and no two nodes learn
 //! different values.
 
