@@ -41,7 +41,7 @@ fn a_violation_is_announced_while_the_search_goes_on() {
     unexpected.assert_starts_with("sketches 2pc");
     unexpected.assert_contains("(violated)");
     let expected =
-        announcement("check ledger --instance asynchronous --transfers 2 --restarts true");
+        announcement("check sketches --instance 2pc-crash --crashes 9 --members 3 --rounds 9");
     expected.assert_contains("(expected)");
 }
 
