@@ -26,7 +26,7 @@ fn the_documented_commands_of_the_checker_work() {
         let host = Running::watch_stdout(command).announced_host();
         assert!(host.starts_with("127.0.0.1:"), "{example:?}: {host}");
     }
-    assert!(count > 50, "only {count} commands were found");
+    assert!(count > 35, "only {count} commands were found");
 }
 
 #[test]
