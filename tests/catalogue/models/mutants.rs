@@ -34,7 +34,7 @@ fn assert_finds_every_mutant(model: &dyn Entry) {
     assert_eq!(model.mutants().is_empty(), model.name() == "sketches");
     for mutant in model.mutants() {
         let name = mutant.mutant;
-        // `tests/actors` finds the mutants that need random runs.
+        // The command `mutants` runs those that need random runs.
         if model.purpose_of_mutant(name) != Purpose::Check {
             continue;
         }
