@@ -64,8 +64,8 @@ fn each_planted_bug_is_found_and_no_property_is_said_to_hold() {
 #[test]
 fn explore_serves_staterights_explorer_for_each_protocol() {
     for (protocol, property, first_step) in [
-        ("2pc", "a commit needs every Yes", "Request(Commit("),
-        ("paxos", "a value is learned", "Peer(Prepare("),
+        ("2pc", "a commit needs every Yes", "the request Commit("),
+        ("paxos", "a learned value is chosen", "receives Prepare("),
         ("raft", "Leader Completeness", "Election"),
     ] {
         let (_server, address) = explore(&format!("{protocol} explore"));
@@ -137,4 +137,47 @@ fn the_documented_commands_work() {
         }
     }
     assert!(count >= 4, "only {count} commands were found");
+}
+
+#[test]
+fn the_explorer_numbers_rafts_servers_from_1_everywhere() {
+    let (_server, address) = explore("raft explore");
+    let steps = http::get(&address, "/.states/0/0");
+    steps.assert_lacks("Id(");
+    steps.assert_lacks(">0</text>");
+    steps.assert_contains_all(&["server 2 receives RequestVote(", ">server 1</text>"]);
+}
+
+#[test]
+fn the_explorer_leaves_no_goal_to_staterights_judgement() {
+    let (_server, address) = explore("paxos explore");
+    http::get(&address, "/.status").assert_lacks("Eventually");
+    http::get(&address, "/.states").assert_contains("eventually: a value is learned (false here)");
+}
+
+#[test]
+fn the_explorer_says_that_a_state_violates_an_invariant_before_any_search() {
+    let (_server, address) = explore("2pc explore --bug");
+    let (_, text) = run("2pc --bug");
+    let actions = text.lines().filter_map(|line| line.split_once(". "));
+    let mut path = "/.states/0".to_owned();
+    let mut last_step = String::new();
+    for (_, action) in actions.take(7) {
+        let choices = http::get(&address, &path);
+        let mut choices = choices.split("{\"action\":\"").skip(1).enumerate();
+        let (index, step) = choices.find(|(_, it)| it.starts_with(action)).unwrap();
+        last_step.assert_lacks("✗");
+        last_step = step.to_owned();
+        path += &format!("/{index}");
+    }
+    last_step.assert_contains("✗ always: a commit needs every Yes (false here)");
+    // Stateright's own panel for a state would say "Safety holds".
+    last_step.assert_contains("display: none");
+}
+
+#[test]
+fn a_shallow_bug_is_reported_before_any_protocol_is_searched_in_depth() {
+    let (_, text) = run("--bug");
+    let position = |title| text.find(title).unwrap();
+    assert!(position("Raft, ") < position("Paxos, "), "{text}");
 }

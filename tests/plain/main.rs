@@ -1,21 +1,40 @@
 //! `cargo plain`: the models that Stateright checks alone.
 
 mod command;
-mod endings;
+mod goals;
 mod paxos;
 mod raft;
 mod two_phase_commit;
 
 use std::collections::BTreeSet;
-use std::fmt::Debug;
+use std::fmt::{Debug, Display};
 use std::hash::Hash;
 
 use quorate::protocol::Protocol;
 use quorate_plain::adapter::Process;
+use quorate_plain::check::{Output, check};
 use stateright::actor::ActorModel;
 use stateright::{Checker, Expectation, Model};
 
 type PlainModel<P, C, H> = ActorModel<Process<P>, C, H>;
+
+#[track_caller]
+fn report_of<P, C, H>(model: &PlainModel<P, C, H>, passes: bool) -> String
+where
+    P: Protocol<State: Send + Sync, Durable: Sync> + Clone + Send + Sync + 'static,
+    C: Clone + Display + Send + Sync + 'static,
+    H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
+{
+    let mut report = Vec::new();
+    let mut out = Output {
+        report: &mut report,
+        progress: &mut std::io::sink(),
+    };
+    let has_passed = check(model, &mut out).unwrap();
+    let report = String::from_utf8(report).unwrap();
+    assert_eq!(has_passed, passes, "{report}");
+    report
+}
 
 /// Asserts that each property of `correct` fails in the broken model that is listed with its name.
 fn assert_each_property_fails<P, C, H>(

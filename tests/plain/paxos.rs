@@ -2,12 +2,11 @@
 
 use quorate::paxos::{Ballot, Phase, Published, Quorums, Request, Rules};
 use quorate::protocol::ProcessSet;
-use quorate_plain::check::check;
 use quorate_plain::paxos::{Bug, SIZES, model};
 use quorate_test_support::Text;
 use stateright::Expectation;
 
-use crate::{assert_each_property_fails, state_after};
+use crate::{assert_each_property_fails, report_of, state_after};
 
 struct LearnsFromOneVote;
 
@@ -52,9 +51,7 @@ fn each_property_can_fail_at_each_size() {
 
 #[test]
 fn the_size_with_restarts_passes_after_all_its_states() {
-    let mut output = Vec::new();
-    assert!(check(model(SIZES[1], &Published), &mut output).unwrap());
-    let output = String::from_utf8(output).unwrap();
+    let output = report_of(&model(SIZES[1], &Published), true);
     output.assert_contains("with restarts: 39438 states\n");
 }
 
@@ -72,17 +69,13 @@ fn a_restarted_acceptor_recovers_its_promise_from_its_records() {
 
 #[test]
 fn a_goal_that_no_run_reaches_fails_the_check() {
-    let mut output = Vec::new();
-    assert!(!check(model(SIZES[1], &RejectsItsPromise), &mut output).unwrap());
-    let output = String::from_utf8(output).unwrap();
+    let output = report_of(&model(SIZES[1], &RejectsItsPromise), false);
     output.assert_contains("  ✗ sometimes: a value is learned (in no run)\n");
 }
 
 #[test]
 fn a_run_that_ends_before_its_goal_is_printed() {
-    let mut output = Vec::new();
-    assert!(!check(model(SIZES[0], &NeverPromises), &mut output).unwrap());
-    let output = String::from_utf8(output).unwrap();
+    let output = report_of(&model(SIZES[0], &NeverPromises), false);
     output.assert_contains_all(&[
         "  ✗ eventually: a value is learned\n",
         "learner 5: waiting for votes",
@@ -95,8 +88,6 @@ fn an_added_property_is_checked_and_its_counterexample_names_the_crash() {
     let model = model(SIZES[1], &Published).property(Expectation::Always, "all run", |_, state| {
         !state.crashed.contains(&true)
     });
-    let mut output = Vec::new();
-    assert!(!check(model, &mut output).unwrap());
-    let output = String::from_utf8(output).unwrap();
+    let output = report_of(&model, false);
     output.assert_contains_all(&["  ✗ always: all run\n", " crashes\n"]);
 }

@@ -1,12 +1,15 @@
 //! The model of Raft.
 
+use std::collections::HashSet;
+
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::{Configuration, Index, Published, Purpose, Rules, Term};
-use quorate_plain::check::check;
+use quorate_plain::check::{Output, check};
 use quorate_plain::raft::{Bug, SIZES, model};
 use quorate_test_support::Text;
+use stateright::Model;
 
-use crate::assert_each_property_fails;
+use crate::{assert_each_property_fails, report_of};
 
 struct VotesTwice;
 
@@ -83,8 +86,57 @@ fn each_property_can_fail_with_a_command() {
 
 #[test]
 fn the_size_with_a_command_passes_after_all_its_states() {
-    let mut output = Vec::new();
-    assert!(check(model(SIZES[1], &Published), &mut output).unwrap());
-    let output = String::from_utf8(output).unwrap();
+    let output = report_of(&model(SIZES[1], &Published), true);
     output.assert_contains("with a command: 10749 states\n");
+}
+
+#[test]
+fn each_property_can_fail_with_restarts() {
+    let size = SIZES[2];
+    let broken = vec![
+        ("Election Safety", model(size, &VotesTwice)),
+        (
+            "all servers commit an entry",
+            model(size, &FollowersNeverCommit),
+        ),
+    ];
+    assert_each_property_fails(model(size, &Published), broken);
+}
+
+/// No rule decides what a server stores, so this search erases each stored vote itself.
+#[test]
+fn the_size_with_restarts_finds_a_forgotten_vote() {
+    let model = model(SIZES[2], &Published);
+    let election_safety = Model::property(&model, "Election Safety").condition;
+    let mut pending = model.init_states();
+    let mut visited = HashSet::new();
+    while let Some(mut state) = pending.pop() {
+        if !election_safety(&model, &state) {
+            return;
+        }
+        for disk in state.actor_storages.iter_mut().flatten() {
+            disk.voted_for = None;
+        }
+        if visited.insert(state.clone()) {
+            pending.extend(model.next_states(&state));
+        }
+    }
+    panic!("Election Safety holds in all {} states", visited.len());
+}
+
+#[test]
+fn the_size_with_restarts_passes_and_its_progress_is_shown_and_erased() {
+    let (mut report, mut progress) = (Vec::new(), Vec::new());
+    let mut out = Output {
+        report: &mut report,
+        progress: &mut progress,
+    };
+    assert!(check(&model(SIZES[2], &Published), &mut out).unwrap());
+    let report = String::from_utf8(report).unwrap();
+    report.assert_contains("with restarts: 12036 states\n");
+    report.assert_lacks("Searched");
+    let progress = String::from_utf8(progress).unwrap();
+    progress.assert_contains(" states of Raft, 3 servers");
+    let (_, last_line) = progress.rsplit_once('\r').unwrap();
+    last_line.assert_lacks("Searched");
 }

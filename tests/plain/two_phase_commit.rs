@@ -1,11 +1,10 @@
 //! The model of two-phase commit.
 
 use quorate::two_phase_commit::{Decision, Phase, Published, Rules, Standing, Vote};
-use quorate_plain::check::check;
 use quorate_plain::two_phase_commit::{Bug, SIZES, model};
 use quorate_test_support::Text;
 
-use crate::{assert_each_property_fails, state_after};
+use crate::{assert_each_property_fails, report_of, state_after};
 
 struct CommitsAtTheDeadline;
 
@@ -77,9 +76,7 @@ fn each_property_can_fail_with_restarts() {
 
 #[test]
 fn the_size_without_restarts_passes_after_all_its_states() {
-    let mut output = Vec::new();
-    assert!(check(model(SIZES[0], &Published), &mut output).unwrap());
-    let output = String::from_utf8(output).unwrap();
+    let output = report_of(&model(SIZES[0], &Published), true);
     output.assert_contains("4 participants: 10198 states\n");
 }
 

@@ -2,17 +2,15 @@
 
 use std::fmt::{Debug, Display};
 use std::hash::Hash;
-use std::io::{self, Write};
-use std::net::TcpListener;
+use std::io::{self, IsTerminal, Write};
 use std::process::ExitCode;
 
 use quorate::protocol::Protocol;
-use stateright::Model;
 use stateright::actor::ActorModel;
 
 use crate::adapter::Process;
-use crate::check::check;
-use crate::{paxos, raft, two_phase_commit};
+use crate::check::{Output, check, check_shallow};
+use crate::{explore, paxos, raft, two_phase_commit};
 
 const USAGE: &str = "\
 Usage: cargo plain [PROTOCOL] [--bug]
@@ -24,10 +22,10 @@ Checks PROTOCOL with Stateright alone. PROTOCOL is 2pc, paxos or raft. The defau
   --bug     Plant a bug in the protocol.
 
 The models and their sizes are in models/plain/src/.
-The exit status is 1 if a property fails, and 2 if an argument is wrong.";
+The exit status is 1 if a property fails or cannot be judged, and 2 if an argument is wrong.";
 
 const OMISSIONS: &str = "\
-Left out: duplicates, lost writes, most timers, Raft's restarts, and liveness after faults. \
+Left out: duplicates, lost writes, most timers, and liveness after faults. \
 `cargo actors` adds them.";
 
 const DEFAULT_ADDRESS: &str = "127.0.0.1:3000";
@@ -37,6 +35,15 @@ enum ProtocolName {
     TwoPhaseCommit,
     Paxos,
     Raft,
+}
+
+/// What to do with the models of a protocol.
+#[derive(Clone, Copy)]
+enum Task<'a> {
+    /// Serve the first model on this address.
+    Explore(&'a str),
+    CheckShallow,
+    Check,
 }
 
 struct Arguments {
@@ -109,71 +116,84 @@ fn run(arguments: &Arguments) -> io::Result<ExitCode> {
         writeln!(io::stdout(), "{USAGE}")?;
         return Ok(ExitCode::SUCCESS);
     }
+    let tasks = match &arguments.explorer {
+        Some(address) => vec![Task::Explore(address)],
+        // A shallow bug must not wait for the full search of any model.
+        None => vec![Task::CheckShallow, Task::Check],
+    };
     let mut status = ExitCode::SUCCESS;
-    for name in &arguments.protocols {
-        if !run_protocol(*name, arguments)? {
-            status = ExitCode::FAILURE;
+    let mut protocols = arguments.protocols.clone();
+    for task in tasks {
+        for name in std::mem::take(&mut protocols) {
+            if run_protocol(name, arguments.has_bug, task)? {
+                protocols.push(name);
+            } else {
+                status = ExitCode::FAILURE;
+            }
         }
     }
     writeln!(io::stdout(), "{OMISSIONS}")?;
     Ok(status)
 }
 
-/// Returns whether all properties of the protocol hold.
-fn run_protocol(name: ProtocolName, arguments: &Arguments) -> io::Result<bool> {
+/// Returns `false` if a property of the protocol fails.
+fn run_protocol(name: ProtocolName, has_bug: bool, task: Task<'_>) -> io::Result<bool> {
     match name {
         ProtocolName::TwoPhaseCommit => {
-            let rules: &dyn quorate::two_phase_commit::Rules = if arguments.has_bug {
+            let rules: &dyn quorate::two_phase_commit::Rules = if has_bug {
                 &two_phase_commit::Bug
             } else {
                 &quorate::two_phase_commit::Published
             };
             let models = two_phase_commit::SIZES.map(|size| two_phase_commit::model(size, rules));
-            run_models(models, arguments)
+            run_models(models, task)
         }
         ProtocolName::Paxos => {
-            let rules: &dyn quorate::paxos::Rules = if arguments.has_bug {
+            let rules: &dyn quorate::paxos::Rules = if has_bug {
                 &paxos::Bug
             } else {
                 &quorate::paxos::Published
             };
             let models = paxos::SIZES.map(|size| paxos::model(size, rules));
-            run_models(models, arguments)
+            run_models(models, task)
         }
         ProtocolName::Raft => {
-            let rules: &dyn quorate::raft::Rules = if arguments.has_bug {
+            let rules: &dyn quorate::raft::Rules = if has_bug {
                 &raft::Bug
             } else {
                 &quorate::raft::Published
             };
             let models = raft::SIZES.map(|size| raft::model(size, rules));
-            run_models(models, arguments)
+            run_models(models, task)
         }
     }
 }
 
-/// Explores the first model, or checks the models in order until one fails. Returns whether all
-/// properties hold.
+/// Takes the models in order, and returns `false` as soon as one fails.
 fn run_models<P, C, H>(
     models: impl IntoIterator<Item = ActorModel<Process<P>, C, H>>,
-    arguments: &Arguments,
+    task: Task<'_>,
 ) -> io::Result<bool>
 where
     P: Protocol<State: Send + Sync, Durable: Sync> + Clone + Send + Sync + 'static,
     C: Clone + Display + Send + Sync + 'static,
     H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
 {
+    let mut out = Output {
+        report: &mut io::stdout(),
+        progress: if io::stderr().is_terminal() {
+            &mut io::stderr()
+        } else {
+            &mut io::sink()
+        },
+    };
     for model in models {
-        if let Some(address) = &arguments.explorer {
-            // Try the address first, because Stateright panics if it cannot listen there.
-            let address = TcpListener::bind(address)
-                .and_then(|listener| listener.local_addr())
-                .map_err(|error| io::Error::other(format!("cannot serve {address}: {error}")))?;
-            writeln!(io::stdout(), "http://{address} shows {}", model.cfg)?;
-            model.checker().serve(address);
-            break;
-        }
-        if !check(model, &mut io::stdout())? {
+        let has_passed = match task {
+            Task::Explore(address) => return explore::serve(model, address).map(|()| true),
+            Task::CheckShallow => check_shallow(&model, &mut out)?,
+            Task::Check => check(&model, &mut out)?,
+        };
+        if !has_passed {
             return Ok(false);
         }
     }

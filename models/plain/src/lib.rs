@@ -9,6 +9,9 @@
 pub mod adapter;
 pub mod check;
 pub mod command;
+mod explore;
+mod goals;
 pub mod paxos;
 pub mod raft;
+mod text;
 pub mod two_phase_commit;

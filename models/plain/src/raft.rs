@@ -6,15 +6,15 @@
 //! An entry of the leader's term is committed once a majority has stored it.
 //!
 //! In this model, only some servers time out. Messages arrive in any order, and none is lost. The
-//! model leaves out restarts, heartbeats, duplicated messages, the nodes' options such as Pre-Vote,
-//! snapshots and membership changes. Its logs are too short to diverge after a common prefix.
-//! `cargo actors`, Quorate's own checker, adds all of that.
+//! model leaves out heartbeats, duplicated messages, the nodes' options such as Pre-Vote, snapshots,
+//! membership changes, and restarts with several terms. Its logs are too short to diverge after a
+//! common prefix. `cargo actors`, Quorate's own checker, adds all of that.
 //!
 //! A server's fields are those of `State` in `src/raft/state.rs`. Raft prints its servers from 1, so
 //! server 1 is Stateright's `Id(0)`. It prints a position in the log as `term.index`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::{self, Display};
+use std::fmt::{self, Debug, Display};
 use std::sync::Arc;
 
 use quorate::protocol::ProcessId;
@@ -28,14 +28,21 @@ use stateright::actor::{ActorModel, ActorModelState, Envelope, Id, Network};
 use crate::adapter::{Msg, Process, request};
 
 /// The sizes that `cargo plain` checks. The Explorer shows the first.
-pub const SIZES: [Size; 2] = [
+pub const SIZES: [Size; 3] = [
     Size {
         terms: 2,
         commands: false,
+        restarts: false,
     },
     Size {
         terms: 1,
         commands: true,
+        restarts: false,
+    },
+    Size {
+        terms: 1,
+        commands: false,
+        restarts: true,
     },
 ];
 
@@ -52,6 +59,9 @@ pub struct Size {
     pub terms: Term,
     /// Whether each candidate has a client with one command. Otherwise logs hold only no-ops.
     pub commands: bool,
+    /// Whether servers crash and restart, one at a time and any number of times. With two terms,
+    /// such a search is too large.
+    pub restarts: bool,
 }
 
 impl Display for Size {
@@ -63,6 +73,9 @@ impl Display for Size {
         }
         if self.commands {
             write!(f, ", with a command")?;
+        }
+        if self.restarts {
+            write!(f, ", with restarts")?;
         }
         Ok(())
     }
@@ -81,7 +94,17 @@ impl Rules for Bug {
 
 /// The history: the servers that have ever led each term. The present state cannot show them,
 /// because one leader may step down before the other is elected.
-pub type Leaders = BTreeMap<Term, BTreeSet<Id>>;
+pub type Leaders = BTreeMap<Term, BTreeSet<Leader>>;
+
+/// A server in the history. It prints as in Raft, which counts from 1.
+#[derive(Clone, Copy, Eq, Hash, Ord, PartialEq, PartialOrd)]
+pub struct Leader(pub Id);
+
+impl Debug for Leader {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "server {}", usize::from(self.0) + 1)
+    }
+}
 
 type Server = State<Register>;
 type RaftActor = Process<Raft<Register, &'static dyn Rules>>;
@@ -112,17 +135,22 @@ pub fn model(size: Size, rules: &'static dyn Rules) -> RaftModel {
     let mut model = ActorModel::new(size, Leaders::new())
         .actors(processes)
         .init_network(Network::new_unordered_nonduplicating(requests))
+        .max_crashes(usize::from(size.restarts))
         .record_msg_out(record_leader)
         .property(Expectation::Always, "Election Safety", |_, state| {
             state.history.values().all(|leaders| leaders.len() <= 1)
-        })
-        .property(Expectation::Always, "Log Matching", |_, state| {
-            all_pairs(state, logs_match)
-        })
-        .property(Expectation::Always, "State Machine Safety", |_, state| {
-            all_pairs(state, applied_entries_match)
         });
 
+    if size.terms > 1 || size.commands {
+        // Otherwise all entries are equal.
+        model = model
+            .property(Expectation::Always, "Log Matching", |_, state| {
+                all_pairs(state, logs_match)
+            })
+            .property(Expectation::Always, "State Machine Safety", |_, state| {
+                all_pairs(state, applied_entries_match)
+            });
+    }
     if size.terms > 1 {
         // Only the leader of a later term can lack a committed entry.
         model = model
@@ -136,11 +164,15 @@ pub fn model(size: Size, rules: &'static dyn Rules) -> RaftModel {
             );
     } else {
         // This goal needs a single term. With more, the last candidate's log may be outdated.
-        model = model.property(
-            Expectation::Eventually,
-            "all servers commit an entry",
-            |_, state| servers(state).all(|server| server.commit > 0),
-        );
+        // A restart can depose the only leader.
+        let expectation = if size.restarts {
+            Expectation::Sometimes
+        } else {
+            Expectation::Eventually
+        };
+        model = model.property(expectation, "all servers commit an entry", |_, state| {
+            servers(state).all(|server| server.commit > 0)
+        });
     }
     if size.commands {
         // This is not `eventually`, because the model has no heartbeat that announces a commit.
@@ -174,7 +206,10 @@ fn record_leader(_: &Size, leaders: &Leaders, envelope: Envelope<&RaftMsg>) -> O
         return None;
     };
     let mut leaders = leaders.clone();
-    leaders.entry(*term).or_default().insert(envelope.src);
+    leaders
+        .entry(*term)
+        .or_default()
+        .insert(Leader(envelope.src));
     Some(leaders)
 }
 

@@ -1,0 +1,173 @@
+//! Shows a model in Stateright's Explorer, with the text of [`crate::text`].
+//!
+//! Stateright's page does not evaluate a property in the selected state. Its panel "Current state"
+//! says "Safety holds" unless the state is on the one counterexample that a search has stored. This
+//! module hides that panel, and begins each state's text with the values of the properties.
+
+use std::fmt::{self, Debug, Display};
+use std::hash::{Hash, Hasher};
+use std::io::{self, Write};
+use std::net::TcpListener;
+use std::sync::Arc;
+
+use quorate::protocol::Protocol;
+use stateright::actor::{ActorModel, ActorModelState, Id};
+use stateright::{Expectation, Model, Path, Property};
+
+use crate::adapter::{Process, process_id};
+use crate::text::{Action, describe_action, describe_state, kind};
+
+/// A property's condition is a function pointer, so each index needs a function of its own.
+const PROPERTIES_MAX: usize = 16;
+
+/// Hides the panel "Current state", and the two checkboxes that show its verdicts.
+const STYLE: &str = r#"<style>
+    label:has([data-bind*="StateProperties"]),
+    h3:has(+ [data-bind*="selectedStep().properties"]),
+    [data-bind*="selectedStep().properties"] { display: none }
+</style>"#;
+
+/// Serves the model until the process ends.
+pub fn serve<P, C, H>(model: ActorModel<Process<P>, C, H>, address: &str) -> io::Result<()>
+where
+    P: Protocol<State: Send + Sync, Durable: Sync> + Send + Sync + 'static,
+    C: Display + Send + Sync + 'static,
+    H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
+{
+    if model.properties.len() > PROPERTIES_MAX {
+        let cause = format!("the Explorer shows at most {PROPERTIES_MAX} properties");
+        return Err(io::Error::other(cause));
+    }
+    // Try the address first, because Stateright panics if it cannot listen there.
+    let address = TcpListener::bind(address)
+        .and_then(|listener| listener.local_addr())
+        .map_err(|error| io::Error::other(format!("cannot serve {address}: {error}")))?;
+    writeln!(io::stdout(), "http://{address} shows {}", model.cfg)?;
+    let model = Arc::new(model);
+    Shown { model }.checker().serve(address);
+    Ok(())
+}
+
+struct Shown<P: Protocol, C, H: Clone + Debug + Hash> {
+    model: Arc<ActorModel<Process<P>, C, H>>,
+}
+
+/// A state with its model, because Stateright shows a state's `Debug` text.
+struct ShownState<P: Protocol, C, H: Clone + Debug + Hash> {
+    model: Arc<ActorModel<Process<P>, C, H>>,
+    state: ActorModelState<Process<P>, H>,
+}
+
+impl<P: Protocol, C, H: Clone + Debug + Hash> Shown<P, C, H> {
+    fn protocol(&self) -> &P {
+        &self.model.actors[0].protocol
+    }
+
+    fn show(&self, state: ActorModelState<Process<P>, H>) -> ShownState<P, C, H> {
+        let model = Arc::clone(&self.model);
+        ShownState { model, state }
+    }
+
+    fn condition<const INDEX: usize>(&self, shown: &ShownState<P, C, H>) -> bool {
+        (self.model.properties[INDEX].condition)(&self.model, &shown.state)
+    }
+}
+
+impl<P: Protocol, C, H: Clone + Debug + Hash + PartialEq> Model for Shown<P, C, H> {
+    type State = ShownState<P, C, H>;
+    type Action = Action<P>;
+
+    fn init_states(&self) -> Vec<Self::State> {
+        let states = self.model.init_states().into_iter();
+        states.map(|state| self.show(state)).collect()
+    }
+
+    fn actions(&self, shown: &Self::State, actions: &mut Vec<Self::Action>) {
+        self.model.actions(&shown.state, actions);
+    }
+
+    fn next_state(&self, shown: &Self::State, action: Self::Action) -> Option<Self::State> {
+        Some(self.show(self.model.next_state(&shown.state, action)?))
+    }
+
+    fn within_boundary(&self, shown: &Self::State) -> bool {
+        Model::within_boundary(&*self.model, &shown.state)
+    }
+
+    /// Leaves out the `eventually` properties, because Stateright would say "Liveness holds" even
+    /// where it cannot judge them.
+    fn properties(&self) -> Vec<Property<Self>> {
+        macro_rules! conditions {
+            ($($index:literal)*) => { [$(Self::condition::<$index>),*] };
+        }
+        let conditions: [_; PROPERTIES_MAX] = conditions!(0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15);
+        let mut properties = Vec::new();
+        for (property, condition) in self.model.properties.iter().zip(conditions) {
+            if property.expectation != Expectation::Eventually {
+                properties.push(Property {
+                    expectation: property.expectation.clone(),
+                    name: property.name,
+                    condition,
+                });
+            }
+        }
+        properties
+    }
+
+    fn format_action(&self, action: &Self::Action) -> String {
+        describe_action(self.protocol(), action)
+    }
+
+    /// Without a step's text, the page shows the state.
+    fn format_step(&self, _: &Self::State, _: Self::Action) -> Option<String> {
+        None
+    }
+
+    fn as_svg(&self, path: Path<Self::State, Self::Action>) -> Option<String> {
+        let initial = self.model.init_states().pop()?;
+        let path = Path::from_actions(&*self.model, initial, &path.into_actions())?;
+        let mut svg = self.model.as_svg(path)?;
+        for index in 0..self.model.actors.len() {
+            let name = self.protocol().name(process_id(Id::from(index)));
+            svg = svg.replace(&format!(">{index}</text>"), &format!(">{name}</text>"));
+        }
+        Some(svg + STYLE)
+    }
+}
+
+impl<P: Protocol, C, H: Clone + Debug + Hash> Debug for ShownState<P, C, H> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for property in &self.model.properties {
+            let value = (property.condition)(&self.model, &self.state);
+            let is_violated = property.expectation == Expectation::Always && !value;
+            let mark = if is_violated { "✗" } else { " " };
+            let kind = kind(&property.expectation);
+            writeln!(f, "{mark} {kind}: {} ({value} here)", property.name)?;
+        }
+        let protocol = &self.model.actors[0].protocol;
+        write!(f, "\n{}", describe_state(protocol, &self.state).join("\n"))
+    }
+}
+
+// These are not derived, because the model is no part of a state's identity.
+
+impl<P: Protocol, C, H: Clone + Debug + Hash> Clone for ShownState<P, C, H> {
+    fn clone(&self) -> Self {
+        Self {
+            model: Arc::clone(&self.model),
+            state: self.state.clone(),
+        }
+    }
+}
+
+impl<P: Protocol, C, H: Clone + Debug + Hash> Hash for ShownState<P, C, H> {
+    fn hash<S: Hasher>(&self, hasher: &mut S) {
+        self.state.hash(hasher);
+    }
+}
+
+impl<P: Protocol, C, H: Clone + Debug + Hash + PartialEq> PartialEq for ShownState<P, C, H> {
+    fn eq(&self, other: &Self) -> bool {
+        self.state == other.state
+    }
+}
