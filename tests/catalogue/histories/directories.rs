@@ -11,12 +11,13 @@ use crate::command::{Run, edn, run_in};
 pub fn trials() -> Vec<Trial> {
     let mut trials = trials![
         a_directory_without_a_history_is_an_error,
-        a_history_without_effects_holds_vacuously_but_not_as_a_whole_directory,
-        a_store_has_one_verdict_for_each_run,
+        a_history_without_effects_is_undecided_even_beside_one_that_holds,
+        a_store_has_one_verdict_for_each_run_and_names_its_other_files,
         a_run_falls_back_on_its_other_files,
         a_file_named_history_does_not_hide_its_neighbours,
         a_run_does_not_hide_other_histories,
-        a_directory_without_results_is_an_error,
+        a_history_with_a_damaged_first_line_leaves_a_run_undecided,
+        a_directory_without_results_is_undecided,
     ];
     #[cfg(unix)]
     trials.extend(trials![symbolic_links_are_not_followed_twice]);
@@ -58,20 +59,20 @@ fn a_directory_without_a_history_is_an_error() {
     check(directory.path(), "a b").expect(2, "a: the directory contains no history");
 }
 
-fn a_history_without_effects_holds_vacuously_but_not_as_a_whole_directory() {
+fn a_history_without_effects_is_undecided_even_beside_one_that_holds() {
     let directory = directory(&[
         ("a/failed.edn", &edn("0 invoke write 1; 0 fail write 1")),
         ("a/nemesis.edn", &edn(":nemesis info start nil")),
+        ("a/holding.edn", &holding()),
         ("other.log", "INFO started"),
     ]);
-    for file in ["a/failed.edn", "a/nemesis.edn"] {
-        check(directory.path(), file).expect(0, "holds vacuously");
+    for path in ["a/failed.edn", "a/nemesis.edn", "a"] {
+        check(directory.path(), path).expect(3, "linearizable: undecided");
     }
-    check(directory.path(), "a").expect(2, "no history in the directory has an operation");
     check(directory.path(), "other.log").expect(2, "no operations to check");
 }
 
-fn a_store_has_one_verdict_for_each_run() {
+fn a_store_has_one_verdict_for_each_run_and_names_its_other_files() {
     let directory = directory(&[
         ("store/test/1/history.edn", &holding()),
         ("store/test/1/history.txt", "0 :invoke :write 1"),
@@ -86,7 +87,17 @@ fn a_store_has_one_verdict_for_each_run() {
     let run = check(directory.path(), "store");
     run.expect(1, "not linearizable");
     let runs = ["store/test/1/history.edn", "store/test/2/history.edn"];
-    assert_eq!((checked_files(&run), &*run.stderr), (runs.into(), ""));
+    assert_eq!(checked_files(&run), runs);
+    for skipped in [
+        "1/history.txt",
+        "1/results.edn",
+        "1/n1/db.log",
+        "1/independent",
+        "2/jepsen.log",
+        "2/timeline.html",
+    ] {
+        run.expect(1, &format!("store/test/{skipped}: skipped"));
+    }
 }
 
 fn a_run_falls_back_on_its_other_files() {
@@ -149,18 +160,39 @@ fn a_run_does_not_hide_other_histories() {
         ]);
         let run = check(directory.path(), ".");
         run.expect(1, &format!("{name}: register"))
-            .expect(1, "config.json: skipped");
-        assert!(!run.says("etcd.log"), "{run:?}");
+            .expect(1, "config.json: skipped")
+            .expect(1, "etcd.log: skipped");
+        assert!(!run.says("damaged"), "{run:?}");
     }
 }
 
-fn a_directory_without_results_is_an_error() {
+fn a_history_with_a_damaged_first_line_leaves_a_run_undecided() {
+    let json = r#"{"process": 0, "type": "invoke", "f": "read"}"#;
+    for (name, text) in [
+        ("other.edn", format!("{{:proc\n{}", violated())),
+        ("other.jsonl", format!("ess\": 0}}\n{json}")),
+        ("other.json", format!("[{{\"proc, {json}]")),
+        ("n1/other.txt", "0 :inv\n1 :invoke :read nil\n".to_owned()),
+        ("other.log", format!("INFO started\n{}", violated())),
+        ("other", format!("\0\0\0\n{}", violated())),
+    ] {
+        let directory = directory(&[
+            ("history.edn", &holding()),
+            ("results.edn", "{:type :invoke}"),
+            (name, &text),
+        ]);
+        check(directory.path(), ".").expect(3, &format!("{name}: undecided"));
+        check(directory.path(), ". --format json").expect(3, r#""verdict":"undecided""#);
+    }
+}
+
+fn a_directory_without_results_is_undecided() {
     let directory = directory(&[
         ("unknown/h.edn", &edn("0 lose read nil; 1 lose write 1")),
         ("unread/h.edn", &edn("0 do add 1; 1 lose read nil")),
     ]);
     for (name, flags) in [("unknown", ""), ("unread", " --workload counter")] {
-        check(directory.path(), &format!("{name}/h.edn{flags}")).expect(0, "holds vacuously");
-        check(directory.path(), &format!("{name}{flags}")).expect(2, "no history in the directory");
+        check(directory.path(), &format!("{name}/h.edn{flags}")).expect(3, "undecided");
+        check(directory.path(), &format!("{name}{flags}")).expect(3, "undecided");
     }
 }

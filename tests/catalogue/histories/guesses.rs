@@ -25,7 +25,7 @@ pub fn trials() -> Vec<Trial> {
         a_model_of_several_registers_suggests_a_value_for_each,
         a_read_may_have_its_key_only_in_its_completion,
         a_completion_with_another_key_names_the_flags,
-        a_history_without_effects_satisfies_every_model,
+        a_history_without_effects_is_undecided_for_every_question,
         a_last_event_without_a_newline_may_have_been_cut_off,
     ]
 }
@@ -311,11 +311,19 @@ fn a_completion_with_another_key_names_the_flags() {
     check(&register, "--no-keys --initial [nil,nil]").expect(0, "linearizable");
 }
 
-fn a_history_without_effects_satisfies_every_model() {
+fn a_history_without_effects_is_undecided_for_every_question() {
     let history = edn("0 invoke write 1; 0 fail write 1");
     for model in ["linearizable", "all", "k-atomic"] {
-        check(&history, &format!("--consistency {model}")).expect(0, "holds vacuously");
+        let run = check(&history, &format!("--consistency {model}"));
+        run.expect(3, "No operation is known to have taken effect");
+        assert!(!run.says("holds"), "{run:?}");
     }
+    let timed = r#"{"process": 0, "type": "invoke", "f": "write", "value": 1, "time": 1}"#;
+    for flags in ["", "--delta 1"] {
+        check(timed, &format!("--consistency delta-atomic {flags}")).expect(3, "undecided");
+    }
+    check(edn("0 lose enqueue 1"), "--workload queue").expect(3, "undecided");
+    check(edn("0 lose add 1"), "--workload counter").expect(3, "undecided");
     check(edn("0 invoke add 1; 0 fail add 1"), "--workload set").expect(3, "never read");
 }
 

@@ -58,7 +58,7 @@ fn a_read_of_nil_is_mentioned_only_if_the_violation_depends_on_it() {
 
 fn ignoring_reads_of_nil_is_refused_for_other_objects_and_may_leave_nothing_to_check() {
     check(edn("0 do dequeue nil"), FLAG).expect(2, "applies only to registers, not to a queue");
-    check(edn("0 do read nil"), FLAG).expect(0, "holds vacuously");
+    check(edn("0 do read nil"), FLAG).expect(3, "undecided");
 }
 
 fn every_report_on_transactions_says_that_weaker_isolation_is_not_checked() {

@@ -517,7 +517,8 @@ const PUBLIC_COMMANDS: [(&str, i32, &str); 11] = [
     ("stores/etcd-partitions-holds", 0, "linearizable"),
     ("stores/etcd-violated", 1, "not linearizable"),
     ("stores/maelstrom-lin-kv-holds", 0, "keys independent"),
-    ("elle-cli/counter.json --workload counter", 0, "holds"),
+    // Jepsen passes this history, although it has no read.
+    ("elle-cli/counter.json --workload counter", 3, "no read"),
     ("elle-cli/set.edn --workload set", 0, "holds"),
     ("elle-cli/set_full.json --workload set-full", 1, "293 lost"),
     ("elle-cli/memstress3-9.json", 0, "linearizable"),

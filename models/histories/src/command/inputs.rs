@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, VecDeque};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use crate::files::Parser;
+use crate::files::{Parser, mentions_invocation};
 
 /// The file extensions that a directory scan accepts. Each may be followed by `.gz`.
 const EXTENSIONS: [&str; 6] = ["edn", "json", "jsonl", "log", "ndjson", "txt"];
@@ -34,8 +34,10 @@ pub(super) struct Inputs {
     pub files: Vec<PathBuf>,
     /// A message for each directory that could not be read or has no history.
     pub errors: Vec<String>,
-    /// A message for each skipped file. A Jepsen run's own logs and reports are skipped silently.
+    /// A message for each skipped file.
     pub skipped: Vec<String>,
+    /// The files in a run's directory that begin with no valid event, but may be histories.
+    pub suspects: Vec<String>,
     /// The canonical paths of `files`.
     found: BTreeSet<PathBuf>,
     /// The canonical paths of the directories that were read.
@@ -97,19 +99,18 @@ impl Inputs {
                 self.errors.push(format!("{}: {error}", path.display()));
             }
             return;
-        } else if is_in_run {
-            match extension {
-                _ if name == RESULTS || !path.is_file() => return,
-                Some(extension) if !EXTENSIONS.contains(&extension) => return,
-                Some(_) if may_be_history(path) => return self.add(path),
-                // Silently skip node logs and checker reports.
-                Some("log" | "txt") | None => return,
-                Some(_) => "it does not begin with a valid event",
-            }
         } else if !path.is_file() {
             "not a regular file"
         } else if name == RESULTS {
             "the results of a test"
+        } else if is_in_run && extension.is_none_or(|it| EXTENSIONS.contains(&it)) {
+            if begins_with_event(path) {
+                return self.add(path);
+            }
+            if may_be_damaged_history(path) {
+                return self.suspects.push(path.display().to_string());
+            }
+            "it has no events"
         } else if name.starts_with('.') {
             "hidden file"
         } else if !extension.is_some_and(|extension| EXTENSIONS.contains(&extension)) {
@@ -117,7 +118,12 @@ impl Inputs {
         } else {
             return self.add(path);
         };
-        (self.skipped).push(format!("{}: skipped ({reason})", path.display()));
+        self.skip(path, reason);
+    }
+
+    fn skip(&mut self, path: &Path, reason: &str) {
+        let message = format!("{}: skipped ({reason})", path.display());
+        self.skipped.push(message);
     }
 
     fn add(&mut self, file: &Path) {
@@ -138,8 +144,10 @@ impl Inputs {
         for path in &paths {
             let name = plain_name(path);
             let repeats_history = name == INDEPENDENT || HISTORIES.contains(&&*name);
-            if history.is_some() && repeats_history {
+            if Some(path) == history {
                 continue;
+            } else if history.is_some() && repeats_history {
+                self.skip(path, "another copy of the run's history");
             } else if path.is_symlink() {
                 self.links.push_back((path.clone(), is_in_run));
             } else {
@@ -152,12 +160,19 @@ impl Inputs {
 
 /// Whether the file begins with a valid event. Also true if the file cannot be opened, so that the
 /// error is reported later.
-fn may_be_history(path: &Path) -> bool {
+fn begins_with_event(path: &Path) -> bool {
     let Ok(file) = fs::File::open(path) else {
         return true;
     };
     let parser = Parser::new(Box::new(io::BufReader::new(file)), true);
     parser.is_ok_and(|mut parser| matches!(parser.next(), Some(Ok(_))))
+}
+
+/// Tells a damaged history from a node's log or configuration. Also true if the file cannot be read
+/// to its end.
+fn may_be_damaged_history(path: &Path) -> bool {
+    let file = fs::File::open(path).map(io::BufReader::new);
+    file.and_then(mentions_invocation).unwrap_or(true)
 }
 
 /// If `paths` are the files of a Jepsen or Maelstrom run, picks the one to read the history from.

@@ -15,7 +15,7 @@ use super::watch::{Message, Output};
 use super::{DELTA_ATOMIC, K_ATOMIC};
 use crate::files::FileError;
 use crate::history::{
-    FileHistory, Finding, Hints, Judgement, Reading, Reason, ToldOperation, read, read_live,
+    FileHistory, Finding, Hints, Judgement, Reading, ToldOperation, read, read_live,
 };
 use crate::picture;
 
@@ -38,34 +38,20 @@ impl Judging {
         let inputs = Inputs::find(paths);
         let skipped = inputs.skipped.into_iter().map(Message::Aside);
         let errors = inputs.errors.into_iter().map(Message::Error);
-        for message in skipped.chain(errors) {
+        let suspects = inputs.suspects.into_iter().map(Message::Suspect);
+        for message in skipped.chain(suspects).chain(errors) {
             output.send(message);
         }
         output.send(Message::Files(inputs.files.len()));
-        let (mut pictures, mut vacuous) = (Pictures::new(), Vec::new());
+        let mut pictures = Pictures::new();
         for path in &inputs.files {
             let file = path.to_string_lossy();
             if !output.send(Message::File(file.to_string())) {
                 return;
             }
-            match self.file(path, output, &mut pictures) {
-                Ok(false) => vacuous.push(path),
-                Ok(true) => {}
-                Err(FileError { line, message }) => {
-                    let line = line.map(|line| format!(":{line}")).unwrap_or_default();
-                    output.send(Message::Error(format!("{file}{line}: {message}")));
-                }
-            }
-        }
-        for directory in paths.iter().filter(|path| path.is_dir()) {
-            let is_inside = |file: &&PathBuf| file.starts_with(directory);
-            let empty = vacuous.iter().copied().filter(is_inside).count();
-            if empty > 0 && empty == inputs.files.iter().filter(is_inside).count() {
-                let message = "no history in the directory has an operation to check";
-                output.send(Message::Error(format!(
-                    "{}: {message}",
-                    directory.display()
-                )));
+            if let Err(FileError { line, message }) = self.file(path, output, &mut pictures) {
+                let line = line.map(|line| format!(":{line}")).unwrap_or_default();
+                output.send(Message::Error(format!("{file}{line}: {message}")));
             }
         }
         if let Some(path) = &self.svg
@@ -92,8 +78,7 @@ impl Judging {
             if !assumptions.has_events {
                 return Err(FileError::of_file("the history has no operations to check"));
             }
-            let note =
-                "No operation is known to have taken effect, so every model holds vacuously.";
+            let note = "No operation is known to have taken effect, so there is nothing to check.";
             assumptions.notes.push(note.into());
         }
         if needs_times && !history.has_times() {
@@ -106,13 +91,8 @@ impl Judging {
         }
     }
 
-    /// Checks one file and reports its verdicts. Returns `false` if the file has nothing to check.
-    fn file(
-        &self,
-        path: &Path,
-        output: &Output,
-        pictures: &mut Pictures,
-    ) -> Result<bool, FileError> {
+    /// Checks one file and reports its verdicts.
+    fn file(&self, path: &Path, output: &Output, pictures: &mut Pictures) -> Result<(), FileError> {
         output.send(Message::Stage("reading".into()));
         let history = &*self.read(path)?;
         let file = path.to_string_lossy();
@@ -122,15 +102,17 @@ impl Judging {
             Least::None => history.hints(Consistency::Linearizable, budget),
             Least::Is(_) | Least::Undecided => Hints::default(),
         };
+        let unless_vacuous = |least| match history.has_results() {
+            true => least,
+            false => Least::Undecided,
+        };
         match self.question {
-            Question::Is(consistency) if history.operations() == 0 => {
+            // Without a result, every model would hold vacuously.
+            Question::Is(consistency) if !history.has_results() => {
                 let judgement = Judgement {
                     object: None,
-                    operations: 0,
-                    finding: Finding::Holds(Reason {
-                        orders: Vec::new(),
-                        reads_from: Vec::new(),
-                    }),
+                    operations: history.operations(),
+                    finding: Finding::Undecided,
                 };
                 report.judgement(consistency, &judgement, &Hints::default());
             }
@@ -155,26 +137,27 @@ impl Judging {
             Question::LeastDelta => {
                 report.stage(DELTA_ATOMIC);
                 let least = history.least_delta(budget).map_err(FileError::of_file)?;
+                let least = unless_vacuous(least);
                 report.least(DELTA_ATOMIC, "delta", least, &hints(least));
             }
             Question::LeastK => {
                 report.stage(K_ATOMIC);
                 let least = history.least_k(budget).map_err(FileError::of_file)?;
+                let least = unless_vacuous(least);
                 report.least(K_ATOMIC, "k", least, &hints(least));
             }
             Question::Workload(workload) => {
                 report.stage(workload.name());
                 let summaries = history.check_workload(workload);
-                let summaries = summaries.map_err(FileError::of_file)?;
-                for summary in &summaries {
-                    report.workload(workload, summary);
-                }
-                if summaries.iter().all(|summary| summary.is_vacuous) {
-                    return Ok(false);
+                for mut summary in summaries.map_err(FileError::of_file)? {
+                    if !history.has_results() {
+                        summary.undecided.get_or_insert("nothing took effect");
+                    }
+                    report.workload(workload, &summary);
                 }
             }
         }
-        Ok(history.has_results())
+        Ok(())
     }
 
     /// Checks every applicable consistency model, and reports each verdict as soon as it is known.
@@ -188,6 +171,7 @@ impl Judging {
             let holds = match models.implied(model) {
                 Some(holds) if !model.is_of_registers() => Some(holds),
                 implied => match history.satisfies(model, self.budget) {
+                    Ok(_) if !history.has_results() => None,
                     Ok(holds) => holds.or(implied),
                     Err(_) => continue,
                 },

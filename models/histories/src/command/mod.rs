@@ -64,9 +64,10 @@ Exit status:
   0  Every history satisfies the model (with --consistency all: every model
      was decided)
   1  A history violates the model
-  2  Invalid usage, a file is invalid or ambiguous, or a directory has nothing
-     to check
-  3  Undecided, or stopped by --time or --memory";
+  2  Invalid usage, a file is invalid or ambiguous, or a directory has no
+     history
+  3  Undecided: nothing took effect, a skipped file may be a damaged history,
+     or --steps, --time or --memory stopped the check";
 
 impl AddedCommand for HistoryCommand {
     fn command(&self) -> Command {

@@ -432,14 +432,10 @@ impl<'a> Report<'a> {
             }
             self.paragraph(format!("    {count} {name} ({meaning}{allowed}): {shown}"));
         }
-        let note = match (summary.is_vacuous, summary.has_guessed_final_reads) {
-            (true, _) => Some("No read succeeded, so the workload holds vacuously."),
-            (_, true) => Some(
-                "The final reads were guessed, because no successful read is marked :final?. They \
-                 are each process's last read, if it succeeded and began after the last add.",
-            ),
-            _ => None,
-        };
+        let note = summary.has_guessed_final_reads.then_some(
+            "The final reads were guessed, because no successful read is marked :final?. They are \
+             each process's last read, if it succeeded and began after the last add.",
+        );
         if let Some(note) = note {
             self.note(note);
         }

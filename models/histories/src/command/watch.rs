@@ -44,6 +44,8 @@ pub(super) enum Message {
     /// The current activity, such as "reading".
     Stage(String),
     Outcome(Outcome),
+    /// This file was skipped, although it may be a history.
+    Suspect(String),
     /// An input could not be checked.
     Error(String),
 }
@@ -59,6 +61,7 @@ impl Output {
 }
 
 struct Status {
+    format: Format,
     outcome: Outcome,
     errors: usize,
     files: usize,
@@ -79,6 +82,10 @@ impl Status {
                 self.errors += 1;
                 eprintln!("error: {}", escaped(&error));
             }
+            Message::Suspect(file) => {
+                let reason = "it may be a history with a damaged first line";
+                self.undecided(&file, "skipped", reason);
+            }
             Message::Files(files) => return self.files = files,
             Message::File(file) => {
                 self.begun += 1;
@@ -90,15 +97,19 @@ impl Status {
         self.last_output = Instant::now();
     }
 
-    fn stop(&mut self, limit: &str, format: Format) {
+    /// Reports a file that has no verdict. `field` names the reason in JSON.
+    fn undecided(&mut self, file: &str, field: &str, reason: &str) {
         self.outcome = self.outcome.max(Outcome::NotExhausted);
-        let (file, stage) = (&self.file, &self.stage);
-        let stopped = format!("stopped at the {limit} while {stage}");
-        let json = serde_json::json!({"file": file, "verdict": "undecided", "stopped": stopped});
-        self.handle(match format {
-            Format::Table => Message::Line(format!("{file}: undecided: {stopped}")),
+        let json = serde_json::json!({"file": file, "verdict": "undecided", field: reason});
+        self.handle(match self.format {
+            Format::Table => Message::Line(format!("{file}: undecided: {reason}")),
             Format::Json => Message::Json(json.to_string()),
         });
+    }
+
+    fn stop(&mut self, limit: &str) {
+        let stopped = format!("stopped at the {limit} while {}", self.stage);
+        self.undecided(&self.file.clone(), "stopped", &stopped);
         if self.begun < self.files {
             let rest = counted(self.files - self.begun, "more file");
             eprintln!("{rest} not checked");
@@ -123,6 +134,7 @@ pub(super) fn run(
     let worker = worker.spawn(move || work(&Output(sender)));
     let worker = worker.map_err(|error| UsageError(format!("cannot start a thread: {error}")))?;
     let mut status = Status {
+        format,
         outcome: Outcome::AsExpected,
         errors: 0,
         files: 0,
@@ -165,7 +177,7 @@ pub(super) fn run(
                 continue;
             }
         };
-        status.stop(&limit, format);
+        status.stop(&limit);
         break;
     }
     match status.errors {

@@ -21,7 +21,7 @@ mod syntax;
 mod window;
 
 use std::fmt;
-use std::io::BufRead;
+use std::io::{self, BufRead, Read};
 
 use thiserror::Error;
 
@@ -93,6 +93,21 @@ pub fn events<'a>(input: impl BufRead + 'a) -> Result<Events<'a>, FileError> {
         }
         record => Ok((record.place.line.into(), record.event)),
     })))
+}
+
+/// Whether the text has the type `invoke` anywhere, in any format. Every history with an operation
+/// does, even if it cannot be parsed.
+pub(crate) fn mentions_invocation(input: impl BufRead) -> io::Result<bool> {
+    let (text, _) = encoding::decoded(Box::new(input))?;
+    let mut recent = [0; 8];
+    for byte in text.bytes() {
+        recent.rotate_left(1);
+        recent[7] = byte?;
+        if recent.ends_with(b":invoke") || recent == *b"\"invoke\"" {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Iterates over the records of a file, and holds only the current record's text in memory.

@@ -126,7 +126,7 @@ impl Workloads for Counter {
         }
         let mut summary = Summary {
             counts: vec![("add", attempted.0.len()), ("read", reads)],
-            is_vacuous: reads == 0 && !is_eventual,
+            undecided: (reads == 0 && !is_eventual).then_some("no read succeeded"),
             ..Summary::default()
         };
         let meaning = "reads that the adds cannot explain";

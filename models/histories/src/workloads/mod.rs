@@ -60,8 +60,6 @@ pub struct Summary {
     /// Why the check was inconclusive, if it was. A violation in `anomalies` fails the check even
     /// if this field is set.
     pub undecided: Option<&'static str>,
-    /// Whether the check passed only because there was nothing to check.
-    pub is_vacuous: bool,
     pub has_guessed_final_reads: bool,
     pub hints: Hints,
 }
