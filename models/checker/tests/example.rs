@@ -1,9 +1,12 @@
 //! Tests the `lock-server` example, which runs a user-defined model on Quorate's command line.
 
-use std::path::PathBuf;
+use std::fs;
+use std::io::{Write, read_to_string};
+use std::net::TcpStream;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-use quorate_test_support::{Text, profile_directory};
+use quorate_test_support::{Running, Text, command_of, http, profile_directory};
 
 /// The path of the example's executable, which Cargo builds together with the tests.
 fn program() -> PathBuf {
@@ -149,4 +152,84 @@ fn completions_into_a_closed_pipe_succeed() {
     command.args(["completions", "bash"]).stdout(writer);
     let output = command.output().expect("it starts");
     assert_eq!(code(&output), Some(0), "{output:?}");
+}
+
+/// Starts the Explorer in `directory`. Returns its process and its address.
+fn explore_in(directory: &Path, flags: &[&str]) -> (Running, String) {
+    let mut command = command_of(program(), ["explore", "--address", "127.0.0.1:0"]);
+    command.args(flags).current_dir(directory);
+    let mut explorer = Running::watch_stdout(command);
+    let address = explorer.announced_host();
+    (explorer, address)
+}
+
+#[test]
+fn the_explorer_serves_no_file_of_the_project_in_which_it_starts() {
+    let project = Path::new(env!("CARGO_TARGET_TMPDIR")).join("project-with-ui");
+    fs::create_dir_all(project.join("ui")).unwrap();
+    for file in ["index.htm", "app.css", "app.js", "knockout-3.5.0.js"] {
+        fs::write(project.join("ui").join(file), "a private file").unwrap();
+    }
+    let (_explorer, address) = explore_in(&project, &[]);
+    for (path, text) in [
+        ("", "Stateright Explorer"),
+        ("app.css", ".svg-actor-label"),
+        ("app.js", "ko.applyBindings"),
+        ("knockout-3.5.0.js", "Knockout"),
+    ] {
+        let file = http::get(&address, &format!("/stateright/{path}"));
+        file.assert_lacks("a private file");
+        file.assert_contains(text);
+    }
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn the_explorer_listens_on_one_port_after_it_has_served_staterights_page() {
+    let (explorer, address) = explore_in(Path::new("."), &[]);
+    http::get(&address, "/stateright/");
+    let process = format!("/proc/{}", explorer.child.id());
+    let descriptors = fs::read_dir(format!("{process}/fd")).unwrap();
+    let files = descriptors.filter_map(|entry| fs::read_link(entry.ok()?.path()).ok());
+    let files: Vec<PathBuf> = files.collect();
+    let sockets = fs::read_to_string(format!("{process}/net/tcp")).unwrap();
+    let listening = sockets.lines().filter(|line| {
+        let columns: Vec<&str> = line.split_whitespace().collect();
+        let (state, inode) = (columns[3], columns[9]);
+        state == "0A" && files.contains(&format!("socket:[{inode}]").into())
+    });
+    assert_eq!(listening.count(), 1);
+}
+
+#[test]
+fn every_route_of_the_explorer_refuses_a_run_that_is_too_long_for_its_limits() {
+    let get = |address: &str, route: &str, steps: usize| {
+        let run = "/0".repeat(steps);
+        http::send(address, &format!("GET /api/{route}/0{run} HTTP/1.0"))
+    };
+    let (_explorer, address) = explore_in(Path::new("."), &[]);
+    for route in "run scenes plain bounds diagram itf graph play".split(' ') {
+        let response = get(&address, route, 12_000);
+        response.assert_starts_with("HTTP/1.1 414 ");
+        response.assert_contains("at most 5000");
+    }
+    get(&address, "play", 2_000).assert_starts_with("HTTP/1.1 200 ");
+    let (_explorer, address) = explore_in(Path::new("."), &["--memory", "64"]);
+    get(&address, "play", 1_024).assert_starts_with("HTTP/1.1 200 ");
+    get(&address, "play", 2_000).assert_contains("at most 1024: raise --memory");
+}
+
+#[test]
+fn the_explorer_serves_a_page_without_waiting_for_idle_connections_to_expire() {
+    let (_explorer, address) = explore_in(Path::new("."), &[]);
+    let connect = || TcpStream::connect(&address).unwrap();
+    let idle: Vec<TcpStream> = std::iter::repeat_with(connect).take(150).collect();
+    http::get(&address, "/");
+
+    // The oldest connections have made way, and the others have not expired.
+    assert_eq!(read_to_string(&idle[0]).unwrap(), "");
+    let mut recent = &idle[50];
+    recent.write_all(b"GET / HTTP/1.0\r\n\r\n").unwrap();
+    let response = read_to_string(recent).unwrap();
+    response.assert_starts_with("HTTP/1.1 200 ");
 }

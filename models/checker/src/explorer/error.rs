@@ -23,9 +23,6 @@ pub enum ServeError {
     /// The URL could not be written to standard output.
     #[error("cannot print the Explorer's address ({0}): check that standard output is open")]
     Output(io::Error),
-    /// The files of Stateright's page could not be fetched from a local port.
-    #[error("cannot load Stateright's page from a local port ({0}): try again")]
-    Stateright(io::Error),
 }
 
 impl ServeError {

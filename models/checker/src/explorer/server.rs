@@ -33,9 +33,9 @@
 //!
 //! The server closes the connection after each response. A request must arrive within 10 seconds
 //! and have at most 100 header fields. Its request line, headers and body are each limited to 256
-//! KiB.
+//! KiB. A run may have 5,000 steps, or fewer under a low `--memory`. A longer one gets status 414.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::net::TcpListener;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::str::FromStr;
@@ -70,6 +70,12 @@ const WIDTH: u16 = 900;
 const OPEN_MAX: usize = 64;
 /// The maximum number of steps for `/api/play`.
 const STEPS_MAX: usize = 1000;
+/// The maximum length of a run in a request. It admits the 4,000 steps of a random walk.
+const RUN_STEPS_MAX: usize = 5000;
+/// A run of this length is admitted under any memory limit, so that counterexamples open.
+const RUN_STEPS_ALWAYS: usize = 1000;
+/// Roughly the memory that a response needs for each step of a run of Raft.
+const BYTES_PER_STEP: usize = 64 << 10;
 
 /// The page that the server shows at `/`.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
@@ -106,8 +112,6 @@ pub struct Server {
     front: Front,
     limits: Settings<'static>,
     hosts: Hosts,
-    /// The files of Stateright's page, once a request has needed them.
-    files: Mutex<BTreeMap<&'static str, files::File>>,
 }
 
 /// The status and the message of an error response.
@@ -136,7 +140,6 @@ impl Server {
             front: settings.front,
             limits: settings.limits,
             hosts,
-            files: Mutex::default(),
         }
     }
 
@@ -215,6 +218,7 @@ impl Server {
         let not_found = || Refused(404, format!("not found: {}", request.path));
         let route = request.path.strip_prefix("/api/").ok_or_else(not_found)?;
         let (route, run) = route.split_once('/').unwrap_or((route, ""));
+        self.admit_run(run)?;
         let numbers = || match query_value(query, "cycle") {
             Some(cycle) => format!("{run}?cycle={cycle}").parse::<RunNumbers>(),
             None => run.parse(),
@@ -243,6 +247,21 @@ impl Server {
             }
             _ => Err(not_found()),
         }
+    }
+
+    /// Refuses a run that is too long before any work, because a response cannot be interrupted.
+    fn admit_run(&self, run: &str) -> Result<(), Refused> {
+        let steps = run.matches('/').count();
+        let affordable = self.limits.memory_max / BYTES_PER_STEP;
+        let allowed = affordable.clamp(RUN_STEPS_ALWAYS, RUN_STEPS_MAX);
+        if steps <= allowed {
+            return Ok(());
+        }
+        let mut why = format!("the run has {steps} steps, but may have at most {allowed}");
+        if steps <= RUN_STEPS_MAX {
+            why += ": raise --memory";
+        }
+        Err(Refused(414, why))
     }
 
     /// Returns the model that `query` names, or the default model if `query` names none.
@@ -288,13 +307,8 @@ impl Server {
 
     /// Serves a file of Stateright's page, or the status of the model that the query selects.
     fn stateright(&self, request: &Request, path: &str) -> Result<Response, Refused> {
-        if files::is_file(path) {
-            let mut files = lock(&self.files);
-            if files.is_empty() {
-                *files = files::fetch()?;
-            }
-            let file = files[path].clone();
-            return Ok(Response::new(file.content_type, file.text));
+        if let Some(file) = files::file(path) {
+            return Ok(file);
         }
         if path != "/.status" {
             return Err(Refused(404, format!("not found: {}", request.path)));

@@ -1,8 +1,8 @@
 //! A small HTTP/1.1 origin server with one request per connection.
 //!
-//! It holds a bounded number of connections, and retries a failed `accept`. Idle clients and a
-//! shortage of file descriptors therefore delay it, but cannot stop it. (`tiny_http` stops
-//! accepting connections after its first error.)
+//! Each connection has a thread. Their number is bounded, and the oldest idle connection makes way
+//! for a new one, so idle clients delay nobody. A failed `accept` is retried, so a shortage of file
+//! descriptors cannot stop the server. (`tiny_http` stops accepting after its first error.)
 //!
 //! [`request`] implements the message syntax of RFC 9112, and [`semantics`] the methods and
 //! preconditions of RFC 9110.
@@ -13,45 +13,73 @@ mod semantics;
 
 use std::io::{self, BufRead, BufReader, Read};
 use std::net::{Shutdown, TcpListener, TcpStream};
-use std::sync::{Mutex, PoisonError, mpsc};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Weak};
+use std::thread;
 use std::time::{Duration, Instant};
 
 pub use request::Request;
 pub use response::Response;
 use semantics::{Methods, Route};
 
-/// Connections beyond this limit wait in the operating system's queue.
-const CONNECTIONS_MAX: usize = 32;
+/// If this many connections are being answered, further ones wait in the operating system's queue.
+const CONNECTIONS_MAX: usize = 128;
 /// The timeout for reading a whole request, and for each write of the response.
 const PATIENCE: Duration = Duration::from_secs(10);
 /// After responding, the server keeps reading and discarding input for at most this long.
 const LINGER: Duration = Duration::from_secs(1);
 const ACCEPT_RETRY: Duration = Duration::from_millis(50);
 
+struct Connection {
+    stream: TcpStream,
+    /// A connection is idle until its whole request has arrived.
+    is_idle: AtomicBool,
+}
+
 /// Responds to requests until the process ends.
 pub fn serve(listener: &TcpListener, methods: Methods, route: &Route<'_>) -> ! {
-    let (sender, receiver) = mpsc::sync_channel::<TcpStream>(0);
-    let receiver = Mutex::new(receiver);
-    let next = || (receiver.lock().unwrap_or_else(PoisonError::into_inner)).recv();
-    std::thread::scope(|scope| {
-        for _ in 0..CONNECTIONS_MAX {
-            scope.spawn(|| {
-                while let Ok(stream) = next() {
-                    // An error means that the client is gone or too slow.
-                    let _ = exchange(&stream, methods, route);
-                }
-            });
-        }
+    let mut open = Vec::new();
+    thread::scope(|scope| {
         loop {
-            match listener.accept() {
-                Ok((stream, _)) => sender.send(stream).expect("the receiver is still here"),
-                Err(_) => std::thread::sleep(ACCEPT_RETRY),
+            let Ok((stream, _)) = listener.accept() else {
+                thread::sleep(ACCEPT_RETRY);
+                continue;
+            };
+            while !make_way(&mut open) {
+                thread::sleep(ACCEPT_RETRY);
             }
+            let is_idle = AtomicBool::new(true);
+            let connection = Arc::new(Connection { stream, is_idle });
+            open.push(Arc::downgrade(&connection));
+            // An exchange fails if the client is gone or too slow. If the thread cannot start, the
+            // connection closes.
+            let respond = move || exchange(&connection, methods, route);
+            let _ = thread::Builder::new().spawn_scoped(scope, respond);
         }
     })
 }
 
-fn exchange(mut stream: &TcpStream, methods: Methods, route: &Route<'_>) -> io::Result<()> {
+/// Returns whether another connection may open, and closes the oldest idle one if that is needed.
+fn make_way(open: &mut Vec<Weak<Connection>>) -> bool {
+    open.retain(|connection| connection.strong_count() > 0);
+    if open.len() < CONNECTIONS_MAX {
+        return true;
+    }
+    for index in 0..open.len() {
+        if let Some(connection) = open[index].upgrade()
+            && connection.is_idle.load(Ordering::Relaxed)
+        {
+            // This ends the thread's read. It fails only if the client has already left.
+            let _ = connection.stream.shutdown(Shutdown::Both);
+            open.remove(index);
+            return true;
+        }
+    }
+    false
+}
+
+fn exchange(connection: &Connection, methods: Methods, route: &Route<'_>) -> io::Result<()> {
+    let mut stream = &connection.stream;
     stream.set_write_timeout(Some(PATIENCE))?;
     let mut input = BufReader::new(Timed(stream, Instant::now() + PATIENCE));
     // Browsers open spare connections and may never use them, so send no error if no bytes arrive.
@@ -60,6 +88,7 @@ fn exchange(mut stream: &TcpStream, methods: Methods, route: &Route<'_>) -> io::
     }
     let mut request = Request::default();
     let read = request.read(&mut input, &mut stream);
+    connection.is_idle.store(false, Ordering::Relaxed);
     let has_content = request.method != "HEAD";
     let response = match read {
         Ok(()) => semantics::respond(request, methods, route),

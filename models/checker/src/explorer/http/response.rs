@@ -3,8 +3,8 @@
 use std::io::{self, Write};
 use std::time::SystemTime;
 
+use http::StatusCode;
 use serde_json::json;
-use ureq::http::StatusCode;
 
 #[derive(Debug)]
 pub struct Response {
