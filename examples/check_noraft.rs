@@ -1,6 +1,6 @@
 //! Checks noraft, a Raft library by Takeru Ohta, without changing it. See `docs/your-own/noraft.md`.
 //!
-//! `cargo run -p quorate-examples --bin check-noraft -- fixed 3 2`
+//! `cargo run -p quorate-checker-examples --example check-noraft -- fixed 3 2`
 //!
 //! With fixed members, every property holds. If the leader of two servers removes itself and one
 //! message is lost, the cluster never has a leader again: try `removal 2 1`.

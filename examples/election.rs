@@ -1,6 +1,6 @@
 //! An ordinary Stateright actor model, with Quorate's command line and Explorer.
 //!
-//! `cargo run -p quorate-examples --bin election`
+//! `cargo run -p quorate-checker-examples --example election`
 //!
 //! Two candidates request each other's vote. The election is safe, but the votes can be split
 //! forever. Stateright's own search misses this livelock, because the run never ends.

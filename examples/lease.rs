@@ -1,6 +1,6 @@
 //! A server grants a lease to one client at a time. Its safety depends on clocks and delays.
 //!
-//! `cargo run -p quorate-examples --bin lease -- request sample --delay-ms 1..20`
+//! `cargo run -p quorate-checker-examples --example lease -- request sample --delay-ms 1..20`
 //!
 //! With `request`, a client counts its lease from when it asked, which is safe. With `arrival`, it counts
 //! from when the grant arrived. A slow grant then overlaps with a fast one, which only `sample` detects.

@@ -1,6 +1,6 @@
 //! Raft on a disk of your own: a file with a JSON line for each record.
 //!
-//! `cargo run -p quorate-examples --bin own-disk`
+//! `cargo run -p quorate-protocol-examples --example own-disk`
 
 use std::error::Error;
 use std::fs::{self, File};

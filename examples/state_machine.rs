@@ -2,7 +2,7 @@
 //!
 //! For durable nodes, with sessions and retries built in, see `docs/your-own/state-machine.md`.
 //!
-//! `cargo run -p quorate-examples --bin state-machine`
+//! `cargo run -p quorate-protocol-examples --example state-machine`
 
 use std::error::Error;
 

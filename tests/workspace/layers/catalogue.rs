@@ -161,3 +161,25 @@ fn only_the_benchmarks_of_the_catalogue_compile_the_engine() {
     }
     assert_eq!(with_engine, ["quorate-models"]);
 }
+
+#[test]
+fn the_documented_command_of_an_example_compiles_only_the_packages_that_it_uses() {
+    let all = packages();
+    let checker = ["quorate-checker", "quorate-engine"];
+    let protocols = ["quorate", "quorate-derive"];
+    for (file, used) in [
+        ("election.rs", checker),
+        ("lease.rs", checker),
+        ("check_noraft.rs", checker),
+        ("own_disk.rs", protocols),
+        ("state_machine.rs", protocols),
+    ] {
+        let source = std::fs::read_to_string(root().join("examples").join(file)).unwrap();
+        let (_, arguments) = source.split_once("`cargo run -p ").unwrap();
+        let (name, _) = arguments.split_once(' ').unwrap();
+        let package = all.iter().find(|it| it["name"] == name).unwrap();
+        let mut compiled = compiled_for(package, &all);
+        compiled.remove(name);
+        assert_eq!(compiled, BTreeSet::from(used), "{file}");
+    }
+}
