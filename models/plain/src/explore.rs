@@ -52,30 +52,29 @@ struct Shown<P: Protocol, C, H: Clone + Debug + Hash> {
     model: Arc<ActorModel<Process<P>, C, H>>,
 }
 
-/// A state with its model, because Stateright shows a state's `Debug` text.
-struct ShownState<P: Protocol, C, H: Clone + Debug + Hash> {
-    model: Arc<ActorModel<Process<P>, C, H>>,
-    state: ActorModelState<Process<P>, H>,
+/// A state or an action with its model, because Stateright shows their `Debug` text.
+struct WithModel<M, T> {
+    model: Arc<M>,
+    value: T,
 }
 
-impl<P: Protocol, C, H: Clone + Debug + Hash> Shown<P, C, H> {
-    fn protocol(&self) -> &P {
-        &self.model.actors[0].protocol
-    }
+type ShownState<P, C, H> = WithModel<ActorModel<Process<P>, C, H>, ActorModelState<Process<P>, H>>;
+type ShownAction<P, C, H> = WithModel<ActorModel<Process<P>, C, H>, Action<P>>;
 
-    fn show(&self, state: ActorModelState<Process<P>, H>) -> ShownState<P, C, H> {
+impl<P: Protocol, C, H: Clone + Debug + Hash> Shown<P, C, H> {
+    fn show<T>(&self, value: T) -> WithModel<ActorModel<Process<P>, C, H>, T> {
         let model = Arc::clone(&self.model);
-        ShownState { model, state }
+        WithModel { model, value }
     }
 
     fn condition<const INDEX: usize>(&self, shown: &ShownState<P, C, H>) -> bool {
-        (self.model.properties[INDEX].condition)(&self.model, &shown.state)
+        (self.model.properties[INDEX].condition)(&self.model, &shown.value)
     }
 }
 
 impl<P: Protocol, C, H: Clone + Debug + Hash + PartialEq> Model for Shown<P, C, H> {
     type State = ShownState<P, C, H>;
-    type Action = Action<P>;
+    type Action = ShownAction<P, C, H>;
 
     fn init_states(&self) -> Vec<Self::State> {
         let states = self.model.init_states().into_iter();
@@ -83,15 +82,17 @@ impl<P: Protocol, C, H: Clone + Debug + Hash + PartialEq> Model for Shown<P, C, 
     }
 
     fn actions(&self, shown: &Self::State, actions: &mut Vec<Self::Action>) {
-        self.model.actions(&shown.state, actions);
+        let mut plain = Vec::new();
+        self.model.actions(&shown.value, &mut plain);
+        actions.extend(plain.into_iter().map(|action| self.show(action)));
     }
 
     fn next_state(&self, shown: &Self::State, action: Self::Action) -> Option<Self::State> {
-        Some(self.show(self.model.next_state(&shown.state, action)?))
+        Some(self.show(self.model.next_state(&shown.value, action.value)?))
     }
 
     fn within_boundary(&self, shown: &Self::State) -> bool {
-        Model::within_boundary(&*self.model, &shown.state)
+        Model::within_boundary(&*self.model, &shown.value)
     }
 
     /// Leaves out the `eventually` properties, because Stateright would say "Liveness holds" even
@@ -114,10 +115,6 @@ impl<P: Protocol, C, H: Clone + Debug + Hash + PartialEq> Model for Shown<P, C, 
         properties
     }
 
-    fn format_action(&self, action: &Self::Action) -> String {
-        describe_action(self.protocol(), action)
-    }
-
     /// Without a step's text, the page shows the state.
     fn format_step(&self, _: &Self::State, _: Self::Action) -> Option<String> {
         None
@@ -125,10 +122,12 @@ impl<P: Protocol, C, H: Clone + Debug + Hash + PartialEq> Model for Shown<P, C, 
 
     fn as_svg(&self, path: Path<Self::State, Self::Action>) -> Option<String> {
         let initial = self.model.init_states().pop()?;
-        let path = Path::from_actions(&*self.model, initial, &path.into_actions())?;
+        let actions = path.into_actions();
+        let actions = actions.iter().map(|action| &action.value);
+        let path = Path::from_actions(&*self.model, initial, actions)?;
         let mut svg = self.model.as_svg(path)?;
-        for index in 0..self.model.actors.len() {
-            let name = self.protocol().name(process_id(Id::from(index)));
+        for (index, process) in self.model.actors.iter().enumerate() {
+            let name = process.protocol.name(process_id(Id::from(index)));
             svg = svg.replace(&format!(">{index}</text>"), &format!(">{name}</text>"));
         }
         Some(svg + STYLE)
@@ -138,36 +137,43 @@ impl<P: Protocol, C, H: Clone + Debug + Hash + PartialEq> Model for Shown<P, C, 
 impl<P: Protocol, C, H: Clone + Debug + Hash> Debug for ShownState<P, C, H> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for property in &self.model.properties {
-            let value = (property.condition)(&self.model, &self.state);
+            let value = (property.condition)(&self.model, &self.value);
             let is_violated = property.expectation == Expectation::Always && !value;
             let mark = if is_violated { "✗" } else { " " };
             let kind = kind(&property.expectation);
             writeln!(f, "{mark} {kind}: {} ({value} here)", property.name)?;
         }
         let protocol = &self.model.actors[0].protocol;
-        write!(f, "\n{}", describe_state(protocol, &self.state).join("\n"))
+        write!(f, "\n{}", describe_state(protocol, &self.value).join("\n"))
     }
 }
 
-// These are not derived, because the model is no part of a state's identity.
+impl<P: Protocol, C, H: Clone + Debug + Hash> Debug for ShownAction<P, C, H> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let protocol = &self.model.actors[0].protocol;
+        f.write_str(&describe_action(protocol, &self.value))
+    }
+}
 
-impl<P: Protocol, C, H: Clone + Debug + Hash> Clone for ShownState<P, C, H> {
+// These are not derived, because the model is no part of a value's identity.
+
+impl<M, T: Clone> Clone for WithModel<M, T> {
     fn clone(&self) -> Self {
         Self {
             model: Arc::clone(&self.model),
-            state: self.state.clone(),
+            value: self.value.clone(),
         }
     }
 }
 
-impl<P: Protocol, C, H: Clone + Debug + Hash> Hash for ShownState<P, C, H> {
+impl<M, T: Hash> Hash for WithModel<M, T> {
     fn hash<S: Hasher>(&self, hasher: &mut S) {
-        self.state.hash(hasher);
+        self.value.hash(hasher);
     }
 }
 
-impl<P: Protocol, C, H: Clone + Debug + Hash + PartialEq> PartialEq for ShownState<P, C, H> {
+impl<M, T: PartialEq> PartialEq for WithModel<M, T> {
     fn eq(&self, other: &Self) -> bool {
-        self.state == other.state
+        self.value == other.value
     }
 }
