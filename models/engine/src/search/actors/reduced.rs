@@ -38,11 +38,7 @@ type Conclude<'a> = dyn FnMut(Searched) -> Result<(), Declined> + 'a;
 fn check_symmetry(cache: &mut Cache, plan: &Plan) {
     let [tuple, envelopes] = <[_; 2]>::from(cache.model.initial()).map(<[_]>::to_vec);
     let (group, names) = (Arc::clone(&cache.group), &plan.properties.liveness);
-    if !cache.is_closed(&envelopes)
-        || group
-            .others()
-            .any(|by| cache.tuple_image(&tuple, by)[..] != tuple)
-    {
+    if !cache.is_closed(&envelopes) || cache.fixing_tuple(&tuple, &[]) != group.all_swaps() {
         group.refute(|| "the actors differ in the initial state".to_owned());
     }
     for downs in [&plan.downs, &plan.safety_downs] {

@@ -73,7 +73,8 @@ impl Steps {
                 .iter()
                 .filter(|it| cache.model.link(**it).1 < actors);
             caused.extend(sent.map(|it| Input::Deliver(*it)));
-            for by in cache.group.all() {
+            let fixed_by = cache.fixing_step(from, input);
+            for &by in cache.permutations(fixed_by).iter() {
                 let states = [from, outcome.local].map(|it| cache.image(Part::Local, it, by));
                 if !seen.insert((states[0], cache.input_image(input, by))) {
                     continue;

@@ -96,14 +96,8 @@ impl<'a> Prefix<'a> {
     pub fn all_tuples(&mut self) -> Vec<ActorsState> {
         let (cache, mut all) = (&mut self.steps.cache, Vec::new());
         for id in 0..self.first_states.len() {
-            let (tuple, mut images) = (self.search.tuples.get(id as TupleId), Vec::new());
-            for by in cache.group.all() {
-                let image = cache.tuple_image(tuple, by);
-                if !images.contains(&image) {
-                    all.push(cache.model.decoded(&image));
-                    images.push(image);
-                }
-            }
+            let images = cache.tuple_images(self.search.tuples.get(id as TupleId));
+            all.extend(images.iter().unique().map(|it| cache.model.decoded(it)));
         }
         all
     }
@@ -127,11 +121,12 @@ impl<'a> Prefix<'a> {
         Ok(())
     }
 
-    /// A single state can have thousands of new steps, so the limits also apply within it.
+    /// A single state can have thousands of new steps, and a step can have thousands of images, so
+    /// the limits also apply within a state.
     #[inline]
     fn meets_limit(&mut self, monitor: &Monitor<'_>) -> bool {
         if self.steps.all.len() < self.next_check {
-            return false;
+            return monitor.is_cancelled();
         }
         self.next_check = self.steps.all.len() + STEPS_PER_CHECK;
         monitor.limit(0, 0).is_some()

@@ -9,7 +9,7 @@ use crate::search::Settings;
 use crate::search::actors::asynchronous::subsumption::{NO_PARENT, Number};
 use crate::search::actors::ids::network::{HISTORY, LOCALS};
 use crate::search::actors::ids::table::Id;
-use crate::search::actors::ids::{Cache, Event, Input, Part, Tuple, locals};
+use crate::search::actors::ids::{Cache, Canonical, Event, Input, Part, Tuple, locals};
 use crate::search::actors::verdicts::findings::{Script, Stabilised};
 
 /// Decides whether a run is still acceptable after steps were removed from it. The first slice is
@@ -70,9 +70,7 @@ impl Walk {
     /// Permutes the actors throughout the run, so that the run ends in a canonical state. The
     /// permuted run is valid too, because the initial state is symmetric.
     fn canonicalise(&mut self, cache: &mut Cache) {
-        let mut least = cache.group.all().collect();
-        cache.keep_least(&self.tuple, &[], &mut least);
-        let by = least[0];
+        let by = Canonical::of(cache, &self.tuple, &[]).by;
         self.tuple = cache.tuple_image(&self.tuple, by);
         (self.network.iter_mut()).for_each(|it| *it = cache.image(Part::Envelope, *it, by));
         for (actor, input) in &mut self.events {

@@ -21,11 +21,11 @@ use super::bits::{self, Summary};
 use super::moves::{Move, Moves, Space, StepId};
 use crate::properties::Progress;
 use crate::search::actors::Declined;
-use crate::search::actors::ids::group::IDENTITY;
+use crate::search::actors::ids::group::{IDENTITY, Permutation, Swaps};
 use crate::search::actors::ids::lists::Lists;
 use crate::search::actors::ids::network::{HISTORY, LOCALS};
 use crate::search::actors::ids::table::Id;
-use crate::search::actors::ids::{Cache, Part, Permutations, Tuple, locals};
+use crate::search::actors::ids::{Cache, Canonical, Part, Tuple, locals};
 
 /// One in every `OLDEST_EVERY` expansions takes the oldest unexpanded state. Without this rule,
 /// infinitely many high-priority states could starve the rest, and hide a violation. The number
@@ -84,14 +84,40 @@ impl Parent {
     }
 }
 
+/// The permutations that leave the initial tuple unchanged. Only these map runs to runs.
+#[derive(Default)]
+struct Subgroup {
+    initial: Tuple,
+    swaps: Swaps,
+    /// The members among the results of `Cache::permutations`.
+    candidates: HashMap<Swaps, Vec<Permutation>>,
+}
+
+impl Subgroup {
+    #[inline]
+    fn canonicalise(&mut self, cache: &mut Cache, tuple: &[Id], canonical: &mut Canonical) {
+        let fixed_by = match self.swaps {
+            0 => 0,
+            swaps => swaps & cache.fixing_tuple(tuple, &[]),
+        };
+        let candidates = self.candidates.entry(fixed_by).or_insert_with(|| {
+            let mut members = cache.permutations(fixed_by).to_vec();
+            if self.swaps != cache.group.all_swaps() {
+                members.retain(|by| cache.tuple_image(&self.initial, *by) == self.initial);
+            }
+            members
+        });
+        canonical.choose(cache, tuple, &[], fixed_by, candidates);
+    }
+}
+
 #[derive(Default)]
 pub struct Subsumption {
     pub moves: Moves,
     /// If true, the search merges states that differ only in their messages. The merged state has
     /// the union of the messages, so it may be unreachable.
     pub merges: bool,
-    /// The symmetry permutations that leave the initial local states and history unchanged.
-    permutations: Permutations,
+    symmetry: Subgroup,
     pub tuples: Lists,
     antichains: Vec<Antichain>,
     nodes: Vec<Node>,
@@ -113,9 +139,10 @@ pub struct Subsumption {
     pub network: Vec<u32>,
     id: TupleId,
     cause: (Number, StepId),
-    /// The permutations that turn the most recently computed successor into its canonical form.
-    /// `least[0]` has already been applied to the fields `tuple` and `network`.
-    least: Permutations,
+    /// How that successor has become canonical.
+    canonical: Canonical,
+    /// The images of `network` under the permutations that leave `tuple` unchanged.
+    images: Lists,
     image: Vec<u32>,
 }
 
@@ -125,11 +152,11 @@ impl Subsumption {
         let mut search = Self {
             network: moves.set_of(cache, envelopes),
             moves,
-            permutations: cache
-                .group
-                .all()
-                .filter(|by| cache.tuple_image(tuple, *by)[..] == *tuple)
-                .collect(),
+            symmetry: Subgroup {
+                initial: tuple.into(),
+                swaps: cache.fixing_tuple(tuple, &[]),
+                candidates: HashMap::default(),
+            },
             cause: (NO_PARENT, 0),
             ..Self::default()
         };
@@ -153,13 +180,13 @@ impl Subsumption {
     #[inline]
     fn set_tuple(&mut self, cache: &mut Cache, before: &[Id], tuple: &[Id]) -> bool {
         self.progress.generated += 1;
-        self.least.clear();
-        self.least.extend_from_slice_copy(&self.permutations);
-        cache.keep_least(tuple, &[], &mut self.least);
-        self.tuple = cache.tuple_image(tuple, self.least[0]);
-        if self.least[0] != IDENTITY {
+        self.symmetry
+            .canonicalise(cache, tuple, &mut self.canonical);
+        let by = self.canonical.by;
+        self.tuple = cache.tuple_image(tuple, by);
+        if by != IDENTITY {
             self.moves
-                .permute(cache, &self.network, self.least[0], &mut self.image);
+                .permute(cache, &self.network, by, &mut self.image);
             std::mem::swap(&mut self.network, &mut self.image);
         }
         self.moves.forget_obsolete(&self.tuple, &mut self.network);
@@ -167,10 +194,10 @@ impl Subsumption {
         let is_new = self.id as usize == self.antichains.len();
         if is_new {
             let mut depth = |part, old: Id, new: Id| {
-                let old = *self.depths.entry(cache.orbit(part, old).0).or_insert(0);
+                let old = *self.depths.entry(cache.orbit(part, old).start).or_insert(0);
                 *self
                     .depths
-                    .entry(cache.orbit(part, new).0)
+                    .entry(cache.orbit(part, new).start)
                     .or_insert(old + 1)
             };
             let of_history = depth(Part::History, before[HISTORY], tuple[HISTORY]);
@@ -198,52 +225,62 @@ impl Subsumption {
         &message_sets[node.start as usize..][..node.length as usize]
     }
 
+    /// Fills `images`. It stays empty in the usual case, in which `network` is the only image.
     #[inline]
-    fn select_image(&mut self, cache: &mut Cache, at: usize) -> Summary {
-        if at == 0 {
-            self.image.clone_from(&self.network);
-        } else {
-            let by = cache
-                .group
-                .product(self.least[at], cache.group.inverse(self.least[0]));
-            self.moves
-                .permute(cache, &self.network, by, &mut self.image);
+    fn list_images(&mut self, cache: &mut Cache) {
+        if self.images.len() > 0 {
+            self.images.clear();
         }
-        bits::summary(&self.image)
+        if self.canonical.stabiliser.is_empty() {
+            return;
+        }
+        self.images.intern(&self.network);
+        let mut next = 0;
+        while next < self.images.len() {
+            for &by in &self.canonical.stabiliser {
+                let network = self.images.get(next as u32);
+                self.moves.permute(cache, network, by, &mut self.image);
+                self.images.intern(&self.image);
+            }
+            next += 1;
+        }
     }
 
-    fn is_subsumed(&mut self, cache: &mut Cache) -> bool {
-        (0..self.least.len()).any(|at| {
-            let summary = self.select_image(cache, at);
-            self.antichains[self.id as usize]
-                .states
-                .iter()
-                .rev()
-                .any(|(other, number)| {
-                    bits::is_subset(&summary, other)
-                        && bits::is_subset(
-                            &self.image,
-                            Self::messages(&self.message_sets, &self.nodes[*number as usize]),
-                        )
-                })
+    /// Whether a stored state with the same tuple has every message of `network`.
+    #[inline]
+    fn is_contained(&self, network: &[u32]) -> bool {
+        let summary = bits::summary(network);
+        let mut states = self.antichains[self.id as usize].states.iter().rev();
+        states.any(|(other, number)| {
+            let messages = || Self::messages(&self.message_sets, &self.nodes[*number as usize]);
+            bits::is_subset(&summary, other) && bits::is_subset(network, messages())
         })
     }
 
+    fn is_subsumed(&mut self, cache: &mut Cache) -> bool {
+        if self.is_contained(&self.network) {
+            return true;
+        }
+        self.list_images(cache);
+        (1..self.images.len()).any(|at| self.is_contained(self.images.get(at as u32)))
+    }
+
     fn remove_subsumed(&mut self, cache: &mut Cache) {
-        for at in 0..self.least.len() {
-            let summary = self.select_image(cache, at);
-            self.antichains[self.id as usize]
-                .states
-                .retain(|(other, number)| {
-                    let node = &mut self.nodes[*number as usize];
-                    let is_subsumed = bits::is_subset(other, &summary)
-                        && bits::is_subset(Self::messages(&self.message_sets, node), &self.image);
-                    if is_subsumed {
-                        self.progress.unique -= 1;
-                        self.progress.frontier -= usize::from(std::mem::take(&mut node.is_open));
-                    }
-                    !is_subsumed
-                });
+        self.list_images(cache);
+        let others = (1..self.images.len()).map(|at| self.images.get(at as u32));
+        for network in [&self.network[..]].into_iter().chain(others) {
+            let summary = bits::summary(network);
+            let states = &mut self.antichains[self.id as usize].states;
+            states.retain(|(other, number)| {
+                let node = &mut self.nodes[*number as usize];
+                let is_subsumed = bits::is_subset(other, &summary)
+                    && bits::is_subset(Self::messages(&self.message_sets, node), network);
+                if is_subsumed {
+                    self.progress.unique -= 1;
+                    self.progress.frontier -= usize::from(std::mem::take(&mut node.is_open));
+                }
+                !is_subsumed
+            });
         }
     }
 

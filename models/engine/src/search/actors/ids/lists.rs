@@ -43,6 +43,12 @@ impl Lists {
         self.starts.len()
     }
 
+    pub fn clear(&mut self) {
+        self.arena.clear();
+        self.starts.clear();
+        self.table.clear();
+    }
+
     /// Whether the 32-bit positions in `arena` are about to run out.
     pub fn is_full(&self) -> bool {
         self.arena.len() > (u32::MAX / 2) as usize

@@ -14,11 +14,14 @@ use super::model::Mark;
 use crate::search::distinct::lock;
 use crate::search::synchronous::Mask;
 
+mod canonical;
+mod classes;
 pub mod group;
 mod id_model;
 pub mod lists;
 pub mod network;
 pub mod obsolete;
+mod orbits;
 pub mod parts;
 mod properties;
 pub mod sets;
@@ -27,13 +30,14 @@ pub mod table;
 mod terms;
 pub mod typed;
 
-use group::{Group, IDENTITY};
+pub use canonical::Canonical;
+use group::Group;
 pub use id_model::IdModel;
+use orbits::Orbits;
 pub use properties::Properties;
 use properties::Views;
 use sets::Sets;
-use symmetry::Orbits;
-pub use symmetry::Permutations;
+use symmetry::Comparisons;
 use table::Id;
 pub use terms::{Event, Goals, Input, Outcome, Part, Record, Tuple, locals};
 
@@ -63,6 +67,10 @@ pub struct Cache {
     steps: Arc<Mutex<Steps>>,
     records: HashMap<(Id, Record), Id>,
     orbits: Orbits,
+    comparisons: Comparisons,
+    /// The timeouts that `Self::note` has already recorded, each with what happened to it, such as
+    /// taken or postponed.
+    noted: HashSet<(Mark, Input)>,
     views: Views,
     sets: Sets,
 }
@@ -77,6 +85,8 @@ impl Cache {
             steps: Arc::default(),
             records: HashMap::default(),
             orbits: Orbits::default(),
+            comparisons: Comparisons::default(),
+            noted: HashSet::default(),
             sets: Sets::new(None),
         }
     }
@@ -91,6 +101,8 @@ impl Cache {
             steps: Arc::clone(&self.steps),
             records: HashMap::default(),
             orbits: self.orbits.fork(),
+            comparisons: Comparisons::default(),
+            noted: HashSet::default(),
             sets: Sets::new(Some(&self.sets)),
             views: Views::new(&self.properties, wanted),
         }
@@ -124,10 +136,15 @@ impl Cache {
             return *known;
         }
         let next = self.model.recorded(history, record);
-        for by in self.group.others() {
+        let fixed_by = self.fixing(Part::History, history)
+            & self.fixing(Part::Envelope, record.envelope)
+            & self.fixing(Part::History, next);
+        for &by in &self.permutations(fixed_by)[1..] {
             let [before, after] = [history, next].map(|it| self.image(Part::History, it, by));
             let envelope = self.image(Part::Envelope, record.envelope, by);
-            if self.model.recorded(before, Record { envelope, ..record }) != after {
+            let image = Record { envelope, ..record };
+            let known = self.records.entry((before, image));
+            if *known.or_insert_with(|| self.model.recorded(before, image)) != after {
                 self.refute_history();
             }
         }
@@ -144,14 +161,16 @@ impl Cache {
             has_changed |= after != before;
             after
         });
+        if !has_changed || sent.len() < 2 {
+            return next;
+        }
         // Check symmetry by repeating the step with permuted actor ids. The resulting history must
         // equal `next` under the same permutation. The two can differ if interchangeable actors
         // send their messages in different orders.
-        for by in self
-            .group
-            .others()
-            .filter(|_| has_changed && sent.len() > 1)
-        {
+        let fixed_by = self.fixing(Part::History, history)
+            & self.fixing_step(local, input)
+            & self.fixing(Part::History, next);
+        for &by in &self.permutations(fixed_by)[1..] {
             let [before, after] = [history, next].map(|it| self.image(Part::History, it, by));
             let (local, input) = (
                 self.image(Part::Local, local, by),
@@ -176,13 +195,13 @@ impl Cache {
         // A timer may contain an actor id, as in `Resend(1)`. With symmetry reduction, the search
         // may fire `Resend(1)` but never the symmetric `Resend(2)`. Both can fire in the model, so
         // record the timeout under every permutation of interchangeable actors.
-        let is_timeout = matches!(input, Input::Timeout(_));
-        if is_timeout && !self.orbits.noted.insert((mark, input)) {
-            return;
-        }
-        for by in self.group.all().filter(|by| is_timeout || *by == IDENTITY) {
-            let image = self.input_image(input, by);
-            self.model.note(mark, (actor, image));
+        let Input::Timeout(timeout) = input else {
+            return self.model.note(mark, (actor, input));
+        };
+        if self.noted.insert((mark, input)) {
+            for image in self.images(Part::Action, timeout) {
+                self.model.note(mark, (actor, Input::Timeout(image)));
+            }
         }
     }
 }

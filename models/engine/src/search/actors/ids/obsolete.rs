@@ -63,7 +63,8 @@ impl ObsoleteMessages {
             if cache.model.step(local, Input::Deliver(envelope)).is_some() {
                 return wrong(cache, "its receiver reacts to it");
             }
-            for by in cache.group.others().take(cache.group.generators.len()) {
+            for generator in 0..cache.group.generators.len() {
+                let by = cache.group.generators[generator].number;
                 let image = (
                     cache.image(Part::Local, local, by),
                     cache.image(Part::Envelope, envelope, by),

@@ -4,15 +4,15 @@
 //! actor's log. Many states have that part in common, so this module evaluates each predicate once
 //! per distinct input, and caches the result.
 
-use std::sync::Arc;
+use std::any::Any;
 
 use foldhash::HashMap;
 use itertools::Itertools;
 
-use super::group::{IDENTITY, Permutation};
-use super::lists::Lists;
+use super::classes::{Class, Classes};
+use super::group::{IDENTITY, Permutation, Swaps};
 use super::network::HISTORY;
-use super::table::{Id, Mirror};
+use super::table::Id;
 use super::terms::{Goals, Outcome, Part, Tuple, locals};
 use super::{Cache, at};
 use crate::search::actors::model::scopes::Clause;
@@ -32,30 +32,13 @@ pub struct Properties {
     pub unscoped: Mask,
 }
 
-/// Identifies an equivalence class of actor states. A property may declare that it reads only part
-/// of an actor's state, such as the log. Two actor states are equivalent if they agree on all such
-/// parts, under every permutation of the actors.
-type Class = u32;
-
 pub struct Views {
     of_actors: Vec<(Mask, Clause)>,
     of_history: Vec<(Mask, Clause)>,
     /// The predicates of the form "every actor satisfies P". Each pair holds the predicate's index
     /// in `of_actors`, and a one-bit mask that says which property the predicate belongs to.
     pub(super) of_all: Vec<(usize, Mask)>,
-    values: Mirror<Vec<ErasedState>>,
-    /// Caches two ids for each actor state, and is indexed by the state's id.
-    ///
-    /// The first id points into `values`, at the parts of the state that the properties read. The
-    /// second id is the state's equivalence class: states that the properties cannot tell apart
-    /// have the same class.
-    of_locals: Vec<[Option<Id>; 2]>,
-    /// Actor states that the properties cannot tell apart form a `Class`. For each class, this
-    /// table stores the data that the properties read, as ids in `values`.
-    ///
-    /// The data may mention actor ids, which symmetry reduction permutes. The table therefore has
-    /// one version of the data for each permutation.
-    classes: Lists,
+    pub(super) classes: Classes,
     /// Caches the properties for which each history is an example or a counterexample. The next
     /// three fields cache the same for one actor, for a pair of actors, and for all actors
     /// together.
@@ -82,9 +65,7 @@ impl Views {
             of_all: of_all.map(|at| (at, of_actors[at].0)).collect(),
             of_actors,
             of_history,
-            values: Mirror::of(&Arc::default()),
-            of_locals: Vec::new(),
-            classes: Lists::default(),
+            classes: Classes::new(),
             histories: Vec::new(),
             actors: HashMap::default(),
             pairs: HashMap::default(),
@@ -93,8 +74,10 @@ impl Views {
         }
     }
 
-    fn of(&self, class: Class, by: Permutation) -> &[ErasedState] {
-        self.values.get(self.classes.get(class)[usize::from(by)])
+    /// The parts of an actor's state that the predicates read.
+    pub(super) fn read(&self, state: &dyn Any) -> Vec<ErasedState> {
+        let views = self.of_actors.iter().filter_map(|it| it.1.view(state));
+        views.collect()
     }
 }
 
@@ -114,45 +97,26 @@ impl Cache {
         }
     }
 
-    /// Calls `evaluate` once for each permutation of the actor ids. Checks that all results are
-    /// equal, because symmetry reduction is unsound otherwise.
+    /// Calls `evaluate` for each image of an argument that `fixed_by` leave unchanged. Checks that
+    /// all results are equal, because symmetry reduction is unsound otherwise.
     #[cold]
-    fn invariantly(&mut self, evaluate: &dyn Fn(&mut Self, Permutation) -> Mask) -> Mask {
+    fn invariantly(
+        &mut self,
+        fixed_by: Swaps,
+        evaluate: &dyn Fn(&mut Self, Permutation) -> Mask,
+    ) -> Mask {
         let own = evaluate(self, IDENTITY);
-        for by in self.group.others() {
+        for &by in &self.permutations(fixed_by)[1..] {
             let theirs = evaluate(self, by);
             self.refute_properties(own ^ theirs, &self.properties.names);
         }
         own
     }
 
-    #[inline]
-    pub fn class(&mut self, local: Id) -> Class {
-        at(&mut self.views.of_locals, local)[1].unwrap_or_else(|| self.learn_class(local))
-    }
-
-    #[cold]
-    fn learn_class(&mut self, local: Id) -> Class {
-        let images = self.group.all().map(|by| {
-            let image = self.image(Part::Local, local, by);
-            let Views {
-                of_actors,
-                values,
-                of_locals,
-                ..
-            } = &mut self.views;
-            let views = of_actors
-                .iter()
-                .filter_map(|it| it.1.view(self.model.state(image)));
-            *at(of_locals, image)[0].get_or_insert_with(|| values.intern(views.collect()))
-        });
-        let images = images.collect_vec();
-        *at(&mut self.views.of_locals, local)[1].insert(self.views.classes.intern(&images))
-    }
-
     pub(super) fn witnessed_by_history(&mut self, history: Id) -> Mask {
         at(&mut self.views.histories, history).unwrap_or_else(|| {
-            let witnessed = self.invariantly(&|cache, by| {
+            let fixed_by = self.fixing(Part::History, history);
+            let witnessed = self.invariantly(fixed_by, &|cache, by| {
                 let image = cache.image(Part::History, history, by);
                 witnessed(&cache.views.of_history, |_, it| {
                     it.is_shown_by(&[], cache.model.history(image))
@@ -163,9 +127,11 @@ impl Cache {
     }
 
     pub(super) fn evaluate_actor(&mut self, (class, history): (Class, Id)) -> Mask {
-        self.invariantly(&|cache, by| {
+        let fixed_by = self.fixing_class(class) & self.fixing(Part::History, history);
+        self.invariantly(fixed_by, &|cache, by| {
             let image = cache.image(Part::History, history, by);
-            let (views, history) = (cache.views.of(class, by), cache.model.history(image));
+            let views = cache.views_of(class, by);
+            let (views, history) = (cache.views.classes.views(views), cache.model.history(image));
             witnessed(&cache.views.of_actors, |at, it| {
                 matches!(it, Clause::Actor(_, is_witness)
                     if is_witness(views[at].as_any(), history))
@@ -183,9 +149,11 @@ impl Cache {
     pub fn witnessed_by_pair(&mut self, one: Class, other: Class) -> Mask {
         let key = (one.min(other), one.max(other));
         self.views.pairs.get(&key).copied().unwrap_or_else(|| {
-            let witnessed = self.invariantly(&|Self { views, .. }, by| {
+            let fixed_by = self.fixing_class(one) & self.fixing_class(other);
+            let witnessed = self.invariantly(fixed_by, &|cache, by| {
+                let (pair, views) = ([one, other].map(|it| cache.views_of(it, by)), &cache.views);
                 witnessed(&views.of_actors, |at, it| {
-                    let [one, other] = [one, other].map(|it| views.of(it, by)[at].as_any());
+                    let [one, other] = pair.map(|it| views.classes.views(it)[at].as_any());
                     matches!(it, Clause::Pair(_, is_witness)
                         if is_witness(one, other) || is_witness(other, one))
                 })
@@ -200,15 +168,19 @@ impl Cache {
             tuple[HISTORY],
         );
         self.views.joint.get(&key).copied().unwrap_or_else(|| {
-            let witnessed = self.invariantly(&|cache, by| {
+            let fixed_by = self.fixing_tuple(tuple, &[]);
+            let witnessed = self.invariantly(fixed_by, &|cache, by| {
                 let image = cache.tuple_image(tuple, by);
-                let classes = Tuple::from_iter(locals(&image).iter().map(|it| cache.class(*it)));
+                let all = Tuple::from_iter(locals(&image).iter().map(|local| {
+                    let class = cache.class(*local);
+                    cache.views_of(class, IDENTITY)
+                }));
                 witnessed(&cache.views.of_actors, |at, clause| {
                     let Clause::Joint(_, is_witness) = clause else {
                         return false;
                     };
-                    let view = |class: &Class| cache.views.of(*class, IDENTITY)[at].clone();
-                    let views = classes.iter().map(view).collect_vec();
+                    let view = |views: &Id| cache.views.classes.views(*views)[at].clone();
+                    let views = all.iter().map(view).collect_vec();
                     is_witness(&views, cache.model.history(image[HISTORY]))
                 })
             });
@@ -218,9 +190,11 @@ impl Cache {
 
     pub(super) fn satisfied(&mut self, key @ (class, clause): (Class, usize)) -> Mask {
         self.views.satisfied.get(&key).copied().unwrap_or_else(|| {
-            let witnessed = self.invariantly(&|Self { views, .. }, by| {
+            let fixed_by = self.fixing_class(class);
+            let witnessed = self.invariantly(fixed_by, &|cache, by| {
+                let (own, views) = (cache.views_of(class, by), &cache.views);
                 witnessed(&views.of_actors, |at, _| {
-                    at == clause && *views.of(class, by)[at].revealed()
+                    at == clause && *views.classes.views(own)[at].revealed()
                 })
             });
             *self.views.satisfied.entry(key).or_insert(witnessed)
@@ -294,11 +268,14 @@ impl Cache {
         if open == 0 && own.0 {
             return own;
         }
-        for by in if own.0 {
-            self.compared()
+        let fixed_by = self.fixing_tuple(tuple, down);
+        let fixed_by = self.fixing_envelopes(fixed_by, envelopes);
+        let permutations = if own.0 {
+            self.compared(fixed_by)
         } else {
-            self.group.others()
-        } {
+            self.permutations(fixed_by)
+        };
+        for &by in &permutations[1..] {
             let envelopes = Vec::from_iter(
                 envelopes
                     .iter()
@@ -320,7 +297,8 @@ impl Cache {
     /// must have replaced the state id of each crashed actor with `NONE`.
     pub fn goals(&mut self, running: &[Id]) -> Goals {
         let own = self.model.goals(locals(running));
-        for by in self.compared() {
+        let fixed_by = self.fixing_tuple(running, &[]);
+        for &by in &self.compared(fixed_by)[1..] {
             let image = self.tuple_image(running, by);
             let theirs = self.model.goals(locals(&image));
             let differing = (own.pending ^ theirs.pending) | (own.idle ^ theirs.idle);

@@ -82,8 +82,8 @@ pub struct Guide {
 /// for the model's history variable, the key contains only the data that can affect later rounds.
 fn signature(cache: &mut Cache, keys: &mut Keys, round: Round, tuple: &[Id]) -> Tuple {
     let tuple = map_tuple(tuple, |_, id| cache.first_member(id));
-    let images = cache.group.all().map(|by| {
-        map_tuple(&cache.tuple_image(&tuple, by), |part, id| match part {
+    let images = cache.tuple_images(&tuple).into_iter().map(|image| {
+        map_tuple(&image, |part, id| match part {
             Part::Local if keys.round(cache, id) >= round => id,
             _ => SET | keys.key(cache, part, id),
         })
@@ -103,8 +103,7 @@ fn search_for(
     let mut property: Mask = 0;
     match *target {
         Target::Start(next) => {
-            for by in cache.group.all() {
-                let image = cache.tuple_image(next, by);
+            for image in cache.tuple_images(next) {
                 wanted_keys.insert(keys.of_tuple(cache, &image));
             }
         }

@@ -55,8 +55,7 @@ impl Keys {
     }
 
     fn permutations_keep_rounds(&self, cache: &mut Cache, local: Id, round: Round) {
-        for by in cache.group.others() {
-            let image = cache.image(Part::Local, local, by);
+        for image in cache.images(Part::Local, local).into_iter().skip(1) {
             if (self.hints.round)(cache.model.state(image)) != round {
                 let why = "a state and its image are in different rounds";
                 cache.group.refute(|| why.to_owned());

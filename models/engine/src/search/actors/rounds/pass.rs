@@ -20,7 +20,7 @@ use crate::search::actors::Declined;
 use crate::search::actors::ids::lists::Lists;
 use crate::search::actors::ids::network::HISTORY;
 use crate::search::actors::ids::table::Id;
-use crate::search::actors::ids::{Part, Tuple, locals};
+use crate::search::actors::ids::{Canonical, Part, Tuple, locals};
 use crate::search::actors::model::scopes::Round;
 use crate::search::actors::verdicts::findings::Finding;
 use crate::search::parallel::map_chunks;
@@ -292,9 +292,8 @@ impl<'a> Pass<'a> {
                 Part::History => of_history[&key],
                 _ => of_actors[&key],
             });
-            let mut least = cache.group.all().collect();
-            cache.keep_least(&start, &[], &mut least);
-            starts.add(&cache.tuple_image(&start, least[0]), *parent);
+            let by = Canonical::of(cache, &start, &[]).by;
+            starts.add(&cache.tuple_image(&start, by), *parent);
         }
         Layer {
             round,

@@ -86,9 +86,8 @@ impl Pool {
             }),
             _ => {}
         }
-        for by in cache.group.all() {
-            self.reached
-                .insert((part, cache.image(part, id, by)), round);
+        for image in cache.images(part, id) {
+            self.reached.insert((part, image), round);
         }
     }
 
@@ -101,8 +100,7 @@ impl Pool {
         if now == old.now {
             return;
         }
-        for by in cache.group.all() {
-            let image = cache.image(Part::Envelope, envelope, by);
+        for image in cache.images(Part::Envelope, envelope) {
             self.messages.insert(image, Senders { now, ..old });
         }
     }

@@ -21,7 +21,7 @@
 //! sorted, so the search reaches all three histories.
 
 use foldhash::HashMap;
-use itertools::{Itertools, iproduct};
+use itertools::Itertools;
 use smallvec::SmallVec;
 
 use super::worker::Worker;
@@ -78,7 +78,8 @@ pub trait Recording: Space {
         input: Input,
         effect: &[Record],
     ) {
-        for by in self.cache().group.others() {
+        let fixed_by = self.cache().fixing_step(from, input) & self.cache().fixing_records(effect);
+        for &by in &self.cache().permutations(fixed_by)[1..] {
             let from = self.cache().image(Part::Local, from, by);
             let input = self.cache().input_image(input, by);
             let outcome = self.cache().step(from, input);
@@ -121,7 +122,17 @@ fn image(cache: &mut Cache, record: Record, by: Permutation) -> Record {
     }
 }
 
-pub fn effect_image(cache: &mut Cache, effect: &[Record], by: Permutation) -> Effect {
+/// Every image of an effect. Some may be repeated.
+pub fn effect_images(cache: &mut Cache, effect: &[Record]) -> Vec<Effect> {
+    let fixed_by = cache.fixing_records(effect);
+    let permutations = cache.permutations(fixed_by);
+    let images = permutations
+        .iter()
+        .map(|by| effect_image(cache, effect, *by));
+    images.collect()
+}
+
+fn effect_image(cache: &mut Cache, effect: &[Record], by: Permutation) -> Effect {
     effect
         .iter()
         .map(|record| image(cache, *record, by))
@@ -161,8 +172,9 @@ fn commute(early: &Tabulated<'_>, late: &Tabulated<'_>) -> bool {
 
 impl Recorder {
     fn set_no_op(&mut self, cache: &mut Cache, record: Record, is_no_op: bool) {
-        for by in cache.group.all() {
-            self.is_no_op.insert(image(cache, record, by), is_no_op);
+        for envelope in cache.images(Part::Envelope, record.envelope) {
+            self.is_no_op
+                .insert(Record { envelope, ..record }, is_no_op);
         }
     }
 
@@ -178,8 +190,8 @@ impl Recorder {
 
     pub fn absorb(&mut self, cache: &mut Cache, other: Self, round: Round, effects: &[Effect]) {
         self.is_no_op.extend(other.is_no_op);
-        for (effect, by) in iproduct!(effects, cache.group.all()) {
-            let known = self.effects.entry(effect_image(cache, effect, by));
+        for image in effects.iter().flat_map(|it| effect_images(cache, it)) {
+            let known = self.effects.entry(image);
             let known = known.or_insert(Occurrences {
                 first: round,
                 last: round,

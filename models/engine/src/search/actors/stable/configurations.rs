@@ -9,12 +9,11 @@ use foldhash::HashMap;
 use itertools::Itertools;
 use smallvec::SmallVec;
 
-use crate::search::actors::ids::group::Permutation;
 use crate::search::actors::ids::lists::Lists;
 use crate::search::actors::ids::network::{HISTORY, LAST_DELIVERED, LOCALS, NONE};
 use crate::search::actors::ids::obsolete::ObsoleteMessages;
 use crate::search::actors::ids::table::Id;
-use crate::search::actors::ids::{Cache, Event, Goals, Input, Tuple, at, locals};
+use crate::search::actors::ids::{Cache, Canonical, Event, Goals, Input, Tuple, at, locals};
 use crate::search::actors::model::Mark;
 use crate::search::actors::model::span::Span;
 use crate::search::actors::plan::Down;
@@ -333,23 +332,25 @@ impl Configurations {
         self.intern(&encoded)
     }
 
-    /// Returns the state's canonical form under symmetry, and the permutations of the actors that
-    /// produce that form.
-    pub fn canonical(&mut self, of: Configuration) -> (Configuration, SmallVec<Permutation, 8>) {
-        let (encoded, mut least) = (self.all.get(of), self.cache.group.all().collect());
+    /// Returns the state's canonical form under symmetry, and how it results.
+    pub fn canonical(&mut self, of: Configuration) -> (Configuration, Canonical) {
+        let encoded = self.all.get(of);
         let own = &self.downs[encoded[DOWN] as usize].actors;
-        self.cache.keep_least(encoded, own, &mut least);
-        let (image, group) = (self.cache.tuple_image(encoded, least[0]), &self.cache.group);
+        let canonical = Canonical::of(&mut self.cache, encoded, own);
+        let (image, group) = (
+            self.cache.tuple_image(encoded, canonical.by),
+            &self.cache.group,
+        );
         let is_image = |it: &Down| {
             it.actors.len() == own.len()
                 && own
                     .iter()
-                    .all(|actor| it.actors.contains(&group.actor(*actor, least[0])))
+                    .all(|actor| it.actors.contains(&group.actor(*actor, canonical.by)))
         };
         let down = self.downs.iter().position(is_image);
         (
             self.of(down.expect("the sets are closed under the group"), &image),
-            least[..].into(),
+            canonical,
         )
     }
 

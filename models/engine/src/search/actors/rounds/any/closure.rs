@@ -314,8 +314,7 @@ impl<'a> Closure<'a> {
         if self.starts.contains(&start) {
             return;
         }
-        for by in self.ranks.cache().group.all() {
-            let image = self.ranks.cache().tuple_image(end, by);
+        for image in self.ranks.cache().tuple_images(end) {
             let image = self.start_after(&image);
             self.starts.insert(image);
         }

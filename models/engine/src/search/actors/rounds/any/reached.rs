@@ -8,7 +8,7 @@ use super::starts::Members;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Part, Record};
 use crate::search::actors::model::scopes::Round;
-use crate::search::actors::rounds::recording::effect_image;
+use crate::search::actors::rounds::recording::effect_images;
 
 /// A ranked message that some round has sent.
 #[derive(Clone, Copy)]
@@ -70,8 +70,8 @@ impl Reached {
         if ranks.has_failed() || self.seen.contains(&(ranked, sent_in)) {
             return;
         }
-        for by in ranks.cache().group.all() {
-            let image = Value::new(value.part, ranks.cache().image(value.part, ranked.id, by));
+        for image in ranks.cache().images(value.part, ranked.id) {
+            let image = Value::new(value.part, image);
             if self.seen.insert((image, sent_in)) {
                 self.add_ranked(ranks, image, sent_in);
             }
@@ -101,8 +101,7 @@ impl Reached {
 
     /// Adds the records of a step in the round `now`, with their images.
     pub fn add_effect(&mut self, ranks: &mut Ranks, records: &[Record], now: Round) {
-        for by in ranks.cache().group.all() {
-            let image = effect_image(ranks.cache(), records, by);
+        for image in effect_images(ranks.cache(), records) {
             let effect = RankedEffect::new(ranks, &image, now);
             if !self.effects.contains(&effect) {
                 self.effects.push(effect);

@@ -147,7 +147,8 @@ impl RankedSteps<'_> {
             return;
         }
         let ranks = &mut self.tables.ranks;
-        for by in ranks.cache().group.all() {
+        let fixed_by = ranks.cache().fixing_step(step.from, step.input);
+        for &by in ranks.cache().permutations(fixed_by).iter() {
             let image = RankedStep {
                 from: ranks.cache().image(Part::Local, step.from, by),
                 input: ranks.cache().input_image(step.input, by),

@@ -21,6 +21,7 @@
 //! and longest paths. It loses track of which actor takes a step, but that is harmless because the
 //! search assumes no fairness.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use foldhash::HashMap;
@@ -36,7 +37,7 @@ use crate::search::actors::ids::group::{IDENTITY, Permutation};
 use crate::search::actors::ids::lists::Lists;
 use crate::search::actors::ids::network::NONE;
 use crate::search::actors::ids::table::Id;
-use crate::search::actors::ids::{Event, Input, Part, at};
+use crate::search::actors::ids::{Canonical, Event, Input, Part, at};
 use crate::search::actors::plan::{Goal, Kind};
 use crate::search::actors::verdicts::findings::TimedEvent;
 use crate::search::synchronous::Node;
@@ -73,7 +74,7 @@ pub struct Shared {
     /// property being checked (`Watch::pack`). The value is the id of a list in `exchanges.ends`.
     ends: HashMap<(Configuration, Id, Id), u32>,
     expansions: u32,
-    canonical: HashMap<Configuration, (Configuration, SmallVec<Permutation, 8>)>,
+    canonical: HashMap<Configuration, (Configuration, Canonical)>,
     /// Caches the result of permuting the actors in a zone. The key is (zone id, permutation, id of
     /// the new zone's timer list). The value is the new zone's id.
     images: HashMap<(u32, Permutation, u32), u32>,
@@ -368,22 +369,33 @@ impl<'b> Walker<'_, 'b> {
             images,
             ..
         } = &mut *self.shared;
-        let renamed = canonical[&configuration].1.iter().map(|&by| match by {
+        let cache = &mut self.context.configurations.cache;
+        let mut renamed = |zone: u32, by: Permutation| match by {
             IDENTITY => zone,
             _ => *images.entry((zone, by, timer_list)).or_insert_with(|| {
                 let timers = Arc::clone(&zones.get(zone).timer_list);
                 let timers = timers.iter().map(|&(id, _)| match id {
                     CLIENT => id,
-                    _ => self
-                        .context
-                        .configurations
-                        .cache
-                        .image(Part::Action, id, by),
+                    _ => cache.image(Part::Action, id, by),
                 });
                 zones.renamed(zone, &Vec::from_iter(timers), timer_list)
             }),
-        });
-        (image, renamed.min().expect("the identity is a permutation"))
+        };
+        let Canonical { by, stabiliser, .. } = &canonical[&configuration].1;
+        let first = renamed(zone, *by);
+        if stabiliser.is_empty() {
+            return (image, first);
+        }
+        let (mut open, mut seen) = (vec![first], BTreeSet::from([first]));
+        while let Some(zone) = open.pop() {
+            for &by in stabiliser {
+                let next = renamed(zone, by);
+                if seen.insert(next) {
+                    open.push(next);
+                }
+            }
+        }
+        (image, seen.first().copied().unwrap_or(first))
     }
 
     fn edge(&mut self, from: Node, fired: Option<(u32, u32)>, end: State) -> Edge {
