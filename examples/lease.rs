@@ -130,5 +130,6 @@ fn main() -> ExitCode {
         })
         .partial_synchrony()
         .timed_from_start()
+        .assume_no_transient_faults()
         .main_with_args([format!("lease {from}")].into_iter().chain(arguments))
 }

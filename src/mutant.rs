@@ -122,6 +122,10 @@ impl<P: Protocol> Protocol for Mutated<P> {
         }
     }
 
+    fn assert_consistent(&self, state: &P::State) {
+        self.protocol.assert_consistent(state);
+    }
+
     fn timers(&self, state: &P::State) -> Vec<P::Timer> {
         let mut timers = self.protocol.timers(state);
         timers.retain(|timer| !self.is_forgotten(timer));

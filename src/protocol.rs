@@ -216,6 +216,12 @@ pub trait Protocol {
         None
     }
 
+    /// Panics if `state` violates an assumption of the protocol's own code. The model checker calls
+    /// this after every step, in every build profile, and a node never does.
+    fn assert_consistent(&self, state: &Self::State) {
+        let _ = state;
+    }
+
     /// Whether a node may drop `message` to turn away from its sender: it comes from a leader or a
     /// candidate, and Pre-Vote keeps a minority from disturbing the others. This may change in any
     /// release.

@@ -404,6 +404,10 @@ impl<M: StateMachine, R: Rules> Protocol for Raft<M, R> {
         });
     }
 
+    fn assert_consistent(&self, state: &State<M>) {
+        assert!(state.is_consistent(), "after the step: {state:?}");
+    }
+
     fn timers(&self, state: &State<M>) -> Vec<Timer> {
         state.timers(self.extensions.minimum_timeout).to_vec()
     }

@@ -177,6 +177,7 @@ impl<P: Protocol + Clone> Node<P> {
         let mut commands = self.commands(before, &mut disk, out);
         driver.step(protocol, *me, input, &mut commands);
         driver.all_durable(protocol, *me, &mut commands);
+        protocol.assert_consistent(&driver.state);
         self.check_disk(commands.disk, &driver.state, commands.out);
         commands.finish(driver.state)
     }

@@ -156,6 +156,9 @@ fn safety(mut check: Unphased, size: Size) -> Unphased {
         .witness(all_apply, |it| {
             it.all_actors(move |own| own.commit > 0 && applied(own).0.len() == usize::from(fitting))
         });
+    if size.terms == 1 && !size.any_terms {
+        check = check.trivial_before_stabilisation("Leader Completeness");
+    }
     if size.terms > 1 && size.servers > 2 {
         check = check.witness("a log conflicts with a committed entry", |it| {
             it.some_actor(log, has_conflict)

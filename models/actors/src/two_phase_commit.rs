@@ -28,6 +28,7 @@
 //! [`coordinator.rs`]: quorate::two_phase_commit::coordinator
 //! [`participant.rs`]: quorate::two_phase_commit::participant
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -258,33 +259,39 @@ fn record(
     history: &History,
     envelope: Envelope<&MessageOf<TwoPhaseCommit>>,
 ) -> Option<History> {
-    let mut next = history.clone();
+    // Most messages change nothing, so the history is copied only when one does.
+    let mut next = Cow::Borrowed(history);
     match envelope.msg {
         Message::Output(Output::Prepared(transaction)) => {
-            next.voted_yes.insert((*transaction, envelope.src))
+            next.to_mut().voted_yes.insert((*transaction, envelope.src))
         }
         Message::Output(Output::Decided(transaction, decision)) => {
-            next.decided.insert((*transaction, envelope.src, *decision))
+            next.to_mut()
+                .decided
+                .insert((*transaction, envelope.src, *decision))
         }
         Message::Output(Output::Refused(transaction, Refusal::Finished))
             if !history.is_decided(*transaction) && !history.is_outdated(*transaction) =>
         {
-            next.refused_early.insert((*transaction, envelope.src))
+            next.to_mut()
+                .refused_early
+                .insert((*transaction, envelope.src))
         }
         Message::Peer(two_phase_commit::Message::Vote {
             transaction,
             vote: Vote::No,
-        }) if !history.has_aborted(*transaction, envelope.src) => {
-            next.voted_no_early.insert((*transaction, envelope.src))
-        }
+        }) if !history.has_aborted(*transaction, envelope.src) => next
+            .to_mut()
+            .voted_no_early
+            .insert((*transaction, envelope.src)),
         Message::Output(Output::Begun(transaction)) if transaction.epoch > FIRST_EPOCH => {
-            next.has_new_epoch = true;
+            next.to_mut().has_new_epoch = true;
             true
         }
-        Message::Observation(observation) => next.observations.insert(*observation),
+        Message::Observation(observation) => next.to_mut().observations.insert(*observation),
         _ => return None,
     };
-    Some(next)
+    Some(next.into_owned())
 }
 
 /// The coordinator begins at most `FIRST` transactions before its first restart, and `LATER` before
@@ -314,10 +321,10 @@ fn agreement(history: &History) -> bool {
 
 /// AC2: a process never reverses its decision, even after a crash.
 fn stability(history: &History) -> bool {
+    // The set is sorted, so a process's decisions on one transaction are adjacent.
     let decided = history.decided.iter();
-    decided
-        .map(|(transaction, id, _)| (transaction, id))
-        .all_unique()
+    let deciders = decided.map(|(transaction, id, _)| (transaction, id));
+    deciders.tuple_windows().all(|(one, next)| one != next)
 }
 
 /// AC3: the decision is commit only if all participants voted Yes.

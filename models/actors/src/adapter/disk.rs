@@ -114,6 +114,7 @@ impl<P: Protocol + Clone> Disk<P> {
                 Some(input) => driver.step(protocol, *me, input, &mut commands),
                 None => driver.durable(protocol, *me, count, &mut commands),
             }
+            protocol.assert_consistent(&driver.state);
             self.hold_back = driver.hold_back;
             commands.finish(driver.state)
         };

@@ -144,6 +144,9 @@ impl ActorEntry {
     }
 }
 
+/// The approximate processor time of a smaller size that checks lost writes.
+const SMALLER_SECONDS: f32 = 4.0;
+
 fn row(own: &Row) -> entry::Row {
     let command = own.command();
     entry::Row {
@@ -276,9 +279,16 @@ impl Entry for ActorEntry {
         }
         let model = self.model();
         let (own, (main, smaller)) = (model.default_checks(), model.searches(true));
-        let sizes = [main].into_iter().chain(smaller);
+        let timed_row = |flags: &Flags, seconds| entry::Row {
+            seconds: Some(seconds),
+            ..self.row_with(&flags.joined())
+        };
+        let mut reported = vec![timed_row(&main, own.default_seconds)];
+        for flags in &smaller {
+            reported.push(timed_row(flags, SMALLER_SECONDS));
+        }
         Ok(Checks {
-            reported: sizes.map(|flags| self.row_with(&flags.joined())).collect(),
+            reported,
             rows: own.rows().iter().map(row).collect(),
             deep: own.deep().iter().map(row).collect(),
             summary: self.section(&own.summary),

@@ -19,6 +19,8 @@ pub const WITNESSES: u64 = 3;
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct DefaultChecks {
+    /// The approximate processor time of the default size.
+    pub(crate) default_seconds: f32,
     /// The protocol's part of the summary.
     pub summary: Section,
     /// The checks that the summary only counts. `--verbose` prints their sentences.

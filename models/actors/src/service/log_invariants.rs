@@ -44,7 +44,7 @@ impl<M: Machine> LogInvariants for Raft<M> {
     ) -> ModelCheck<Model<Self, H>> {
         let log = |state: &State<Self>| Some(state.protocol()?.log.clone());
         let leader = |state: &State<Self>| raft_model::leader(state.protocol()?);
-        let check = check
+        let mut check = check
             .invariant("Election Safety", |it| {
                 it.each_round(
                     |history| history.log().leaders(),
@@ -81,6 +81,9 @@ impl<M: Machine> LogInvariants for Raft<M> {
             .invariant("State Machine Safety", |it| {
                 it.history(|history| raft_model::commits_agree(history.log()))
             });
+        if scenario.owners.len() == 1 && scenario.transfer_to.is_none() {
+            check = check.trivial_before_stabilisation("Leader Completeness");
+        }
         elections::add_invariants(check, scenario, rules)
     }
 }

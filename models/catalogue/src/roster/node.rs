@@ -109,6 +109,7 @@ impl Process {
         };
         driver.step(server, me, input, &mut sent);
         driver.all_durable(server, me, &mut sent);
+        server.assert_consistent(&driver.state);
         self.raft = driver.state;
         (self.peering).on_applied(&self.raft.applied.machine.membership);
         sent

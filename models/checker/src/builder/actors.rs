@@ -184,6 +184,16 @@ where
         self
     }
 
+    /// Declares that the model is too small for any bug to violate the invariant `name` before
+    /// stabilisation. A search that ends there still checks it, but prints no tick for it.
+    ///
+    /// This method is public for `quorate-actors`, and may change in any release.
+    #[doc(hidden)]
+    pub fn trivial_before_stabilisation(mut self, name: &'static str) -> Self {
+        self.choices.trivial.push(name);
+        self
+    }
+
     /// Lets reports read the actors' states and the history.
     fn reveal_parts(&mut self) {
         self.check.scopes.split = Some(|state| {
@@ -594,7 +604,7 @@ where
     /// stay the same. Each call adds a set of actors. For example:
     /// `.interchangeable_by(0..3, |it| it.state(|state, to| state.renamed(to)))`.
     ///
-    /// The search uses at most 720 permutations, and checks that steps and properties are symmetric
+    /// The search uses at most 40,320 permutations, which eight actors have, and checks that steps and properties are symmetric
     /// under them. If it finds an asymmetry, it reports the asymmetry and restarts without
     /// symmetry.
     ///

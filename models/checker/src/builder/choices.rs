@@ -72,6 +72,8 @@ pub struct Choices {
     pub had_representative: bool,
     /// The properties that the user has deselected on purpose.
     pub deselected: Vec<&'static str>,
+    /// The invariants that no run can violate before stabilisation.
+    pub trivial: Vec<&'static str>,
     /// Whether the search stops at the first unexpected violation.
     pub fails_fast: bool,
     pub has_fairness: bool,
@@ -156,8 +158,14 @@ impl Choices {
                 }),
             ),
             (
-                "`max_crashes`, because no property tolerates a crash",
-                check.phases().is_some_and(|it| it.has_unused_crashes()),
+                "the model's losses, duplicates and restarts, which timed runs lack",
+                method.is_none_or(|it| matches!(it, Method::Walks(_)))
+                    && (check.phases()).is_some_and(|it| !it.omitted_faults().is_empty()),
+            ),
+            (
+                "`assume_no_transient_faults`, which needs `timed_from_start`",
+                (check.phases())
+                    .is_some_and(|it| it.assumes_no_transient_faults && !it.is_timed_from_start),
             ),
             (
                 "broken links or deaf actors",

@@ -365,10 +365,16 @@ impl Explanation<'_> {
                 "sometimes" | "some step" => property.holds == Some(false),
                 _ => false,
             };
-            let scope = match self.checked.method.coverage(self.check, property.name) {
+            let coverage = self.checked.method.coverage(self.check, property.name);
+            property.is_trivial = is_absent
+                && coverage == Coverage::BeforeStabilisation
+                && self.choices.trivial.contains(&property.name);
+            let scope = match coverage {
                 Coverage::BeforeStabilisation => "before stabilisation",
                 Coverage::BothPhases => "before and after stabilisation",
-                Coverage::TimedRuns => "in timed runs without losses, restarts or delays",
+                Coverage::TimedRuns => {
+                    "in timed runs without losses, duplicates, restarts or delays"
+                }
                 Coverage::AllRuns | Coverage::NoRun => continue,
             };
             property.reason.extend(is_absent.then(|| scope.to_owned()));

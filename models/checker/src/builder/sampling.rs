@@ -30,9 +30,13 @@ where
     }
 
     /// Makes the system synchronous from the start: timers respect their
-    /// [durations](Self::with_durations), no message is lost, and no actor restarts. All invariants
-    /// and reachability properties are checked on these runs. Use this if safety depends on clocks,
-    /// as with leases.
+    /// [durations](Self::with_durations), each message arrives exactly once, and no actor restarts.
+    /// All invariants and reachability properties are checked on these runs. Use this if safety
+    /// depends on clocks, as with leases.
+    ///
+    /// If the model's network loses or duplicates messages, or if `max_crashes` is positive, only an
+    /// example or a counterexample decides a property, unless you
+    /// [give those faults up](Self::assume_no_transient_faults).
     ///
     /// Each actor that a [`Liveness`](crate::Liveness) property tolerates may crash at any moment,
     /// and then stays down. Worst-case times and deadlines count from the last crash.
@@ -44,6 +48,14 @@ where
         let model = Arc::make_mut(&mut own.check.model);
         model.is_timed_from_start = true;
         own
+    }
+
+    /// Lets a model that is [timed from its start](Self::timed_from_start) pass, although its runs
+    /// lack the lost messages, the duplicates and the restarts that the `ActorModel` allows. **A
+    /// property then passes even if one such fault violates it.** Tolerated actors still crash.
+    pub fn assume_no_transient_faults(mut self) -> Self {
+        Arc::make_mut(&mut self.check.model).assumes_no_transient_faults = true;
+        self
     }
 
     /// Wraps each actor of a sampled run in a `Host`. The host intercepts the actor's steps, for

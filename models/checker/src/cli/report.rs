@@ -177,6 +177,9 @@ impl Printed<'_> {
         if property.outcome() == Outcome::NotAsExpected || is_comparison(property) {
             return true;
         }
+        if property.is_trivial {
+            return false;
+        }
         if kind(property) == "reduction" {
             let is_open = property.holds.is_none() && !property.reason.is_empty();
             return !property.is_of_subsumption() && (is_open || self.is_verbose);

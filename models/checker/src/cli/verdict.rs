@@ -43,7 +43,10 @@ pub fn explanation(property: &PropertyReport) -> Vec<String> {
         (Some(true), ..) if property.outcome() == Outcome::AsExpected => None,
         (Some(true), true, "always") => Some("The model has no initial state."),
         (Some(true), true, "every step") => Some("The model takes no step."),
-        (Some(true), true, _) => Some("The property is vacuously true: its trigger never occurs."),
+        (Some(true), true, "leads to") => Some(
+            "The property is vacuously true: its trigger never occurs while its goal is false.",
+        ),
+        (Some(true), true, _) => Some("The property is vacuously true: no run waits for its goal."),
         (Some(true), false, "sometimes" | "some step") => Some("This event should be unreachable."),
         (Some(true), false, _) => Some("A violation was expected, but there is none."),
         _ if !property.expected => Some("No run reaches this event."),

@@ -272,6 +272,9 @@ pub struct PropertyReport {
     /// Whether the property holds vacuously, which does not count as a pass.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub vacuous: bool,
+    /// Whether the property holds in a model that is too small for any bug to violate it.
+    #[serde(rename = "trivial", skip_serializing_if = "std::ops::Not::not")]
+    pub is_trivial: bool,
     /// A run that violates the property.
     pub counterexample: Option<RunReport>,
     /// Lines that explain the verdict. They say why the property is violated or undecided, or they
@@ -299,6 +302,7 @@ impl PropertyReport {
             expected: true,
             holds,
             vacuous: false,
+            is_trivial: false,
             counterexample: None,
             reason: Vec::new(),
             address: None,
@@ -317,6 +321,7 @@ impl PropertyReport {
         let mut report = Self {
             expected: property.expected,
             vacuous: verdict.is_vacuous,
+            is_trivial: false,
             ..Self::new(property.name, property.condition.kind(), holds)
         };
         let Some(run) = verdict.witness.as_ref().filter(|_| !verdict.holds()) else {

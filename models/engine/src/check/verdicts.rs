@@ -44,6 +44,7 @@ pub(super) fn conclude(task: &Task<'_>, method: Method, result: Reduced<ErasedMo
     };
     checked.omit_deliveries_end();
     checked.apply_coverage(task);
+    checked.apply_omitted_faults(task);
     checked.excuse_vacuity(task);
     if method.is_own_search()
         || task.settings.engine == Engine::Stateright && !checked.found.is_refused()
@@ -124,6 +125,35 @@ impl Checked {
             {
                 leave_undecided(it);
                 self.reasons.push((name, NOT_TIMED));
+            }
+        }
+    }
+
+    /// Finding nothing proves nothing if the search leaves out faults that the model allows.
+    fn apply_omitted_faults(&mut self, task: &Task<'_>) {
+        let faults = task
+            .phases()
+            .map_or_else(Vec::new, |it| it.omitted_faults());
+        if faults.is_empty() {
+            return;
+        }
+        let why = format!(
+            "The model allows {}, which runs that are timed from their start do not have. To give \
+             these faults up, call `ModelCheck::assume_no_transient_faults`.",
+            faults.join(" and ")
+        );
+        for it in &mut self.found.verdicts {
+            let rests_on_absence = match it.answer {
+                Answer::Holds => !it.property.condition.witness_is_example(),
+                Answer::Fails => it.witness.is_none(),
+                Answer::Undecided => false,
+            };
+            if rests_on_absence {
+                let name = it.property.name;
+                leave_undecided(it);
+                it.witness = None;
+                self.facts.settled.retain(|it| it.measured.name != name);
+                self.facts.refuse(name, why.clone(), false);
             }
         }
     }

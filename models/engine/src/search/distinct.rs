@@ -35,7 +35,7 @@ pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 /// A value that contains a NaN is unequal to itself. It counts as known, because it would otherwise
 /// be inserted again on every visit.
-pub(super) fn is_same<T: PartialEq>(known: &T, value: &T) -> bool {
+pub(crate) fn is_same<T: PartialEq>(known: &T, value: &T) -> bool {
     known == value || value.ne(value)
 }
 
@@ -68,14 +68,6 @@ impl<T: Clone + PartialEq> Distinct<T> {
             fingerprint: key,
             is_new,
             rank,
-        }
-    }
-
-    pub(crate) fn retain(&self, keeps: fn(Fingerprint) -> bool) {
-        for shard in &self.shards {
-            let mut values = lock(shard);
-            values.retain(|key, _| keeps(*key));
-            values.shrink_to_fit();
         }
     }
 

@@ -4,7 +4,7 @@ use std::any::type_name;
 use std::borrow::Cow;
 use std::hash::Hash;
 use std::io::{Write, stderr};
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Once, OnceLock};
 
 use stateright::Model;
@@ -15,14 +15,6 @@ use super::memory_limit::MemoryLimit;
 use super::recomputed::{Key, Origin, Recomputed, key_of};
 use super::{FingerprintBits, Settings};
 
-/// How many states [`Comparison::FirstStates`] compares with `==`. Like Stateright, the search then
-/// trusts `Hash`. Only `explore` does so, because `ModelCheck` compares while its memory lasts.
-const FIRST_STATES: usize = 1 << 14;
-/// [`Comparison::Sampled`] compares this many first states.
-const SAMPLED_FIRST: usize = 1 << 12;
-/// It then compares the states that have one hash in this many. Like Stateright, the switch
-/// otherwise trusts `Hash`, as its documentation says.
-const SAMPLED_ONE_IN: u64 = 32;
 /// [`Comparison::WhileMemoryLasts`] may use `1 / MEMORY_DIVISOR` of the memory limit. A note says
 /// when the search then begins to trust hashes.
 const MEMORY_DIVISOR: usize = 4;
@@ -34,22 +26,13 @@ const COPIED_BYTES_MAX: usize = 64;
 
 /// Selects how long the search compares states with `==` before it trusts their hashes alone.
 ///
-/// If the search finds a hash collision, or if the model is an `ActorModel`, then `FirstStates` and
-/// `WhileMemoryLasts` never stop comparing.
+/// If the search finds a hash collision, or if the model is an `ActorModel`, then
+/// `WhileMemoryLasts` never stops comparing.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Comparison {
     Never,
-    FirstStates,
     WhileMemoryLasts,
     Always,
-    /// Identifies states by their hashes, and tests a sample of them for collisions. Colliding
-    /// states have one hash, so the sample has either all of them or none. A collision sets
-    /// `Settings::doubts_hash`.
-    Sampled,
-}
-
-fn is_in_sample(hash: Fingerprint) -> bool {
-    ((hash >> 64) as u64).is_multiple_of(SAMPLED_ONE_IN)
 }
 
 /// A state that the search has identified.
@@ -71,13 +54,11 @@ impl<S> Held<S> {
 /// Assigns fingerprints to states. A fingerprint is normally the state's hash. If `==` shows that
 /// two states with the same hash differ, they get different fingerprints.
 pub struct Identities<'a, M: Model> {
-    /// Small states, or the sample of [`Comparison::Sampled`].
+    /// Small states.
     copies: Distinct<M::State>,
     /// All other states.
     recomputed: Recomputed<'a, M>,
-    doubts_hash: Option<&'a AtomicBool>,
     bits: FingerprintBits,
-    comparison: Comparison,
     count: AtomicUsize,
     memory: MemoryLimit,
     /// `true` if hashes alone identify states, and `false` if every state is compared with `==`.
@@ -100,16 +81,14 @@ impl<'a, M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Identities<'a
         Self {
             copies: Distinct::new(bits),
             recomputed: Recomputed::new(model, bits),
-            doubts_hash: settings.doubts_hash,
             bits,
-            comparison: settings.comparison,
             count: AtomicUsize::new(0),
             memory: MemoryLimit::starting_now(MemoryLimit::share(
                 settings.memory_max,
                 MEMORY_DIVISOR,
             )),
             trusts_hash: match settings.comparison {
-                Comparison::Never | Comparison::Sampled => true.into(),
+                Comparison::Never => true.into(),
                 Comparison::Always => false.into(),
                 _ if type_name::<M::State>().contains("::ActorModelState<") => false.into(),
                 _ => OnceLock::new(),
@@ -125,7 +104,6 @@ impl<'a, M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Identities<'a
             return self.compared(&found.identity, hash, found.has_grown);
         }
         match self.trusts_hash.get() {
-            Some(true) if self.comparison == Comparison::Sampled => self.sampled(state, hash),
             Some(true) => hash,
             _ => {
                 let identity = self.copies.identify(state, hash);
@@ -165,23 +143,6 @@ impl<'a, M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Identities<'a
         !Self::IS_SMALL && self.trusts_hash.get() != Some(&true)
     }
 
-    fn sampled(&self, state: &M::State, hash: Fingerprint) -> Fingerprint {
-        let is_early = self.count.load(Ordering::Relaxed) < SAMPLED_FIRST;
-        if is_early || is_in_sample(hash) {
-            let identity = self.copies.identify(state, hash);
-            if is_early
-                && identity.is_new
-                && self.count.fetch_add(1, Ordering::Relaxed) + 1 == SAMPLED_FIRST
-            {
-                self.copies.retain(is_in_sample);
-            }
-            if let Some(flag) = self.doubts_hash.filter(|_| identity.rank > 0) {
-                flag.store(true, Ordering::Relaxed);
-            }
-        }
-        hash
-    }
-
     fn compared(&self, identity: &Identity, hash: Fingerprint, has_grown: bool) -> Fingerprint {
         if self.trusts_hash.get() != Some(&false) {
             return self.on_trial(identity, hash, has_grown);
@@ -194,7 +155,7 @@ impl<'a, M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Identities<'a
                     stderr(),
                     "note: more than {SHARING_MAX} unequal states have the same hash. The search \
                      tells them apart with `==`, which is slow and may never end. If `Hash` omits \
-                     a field on purpose, call `ModelCheck::trust_hash` or give --trust-hash true."
+                     a field on purpose, call `trust_hash` or give --trust-hash true."
                 );
             });
         }
@@ -208,22 +169,17 @@ impl<'a, M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Identities<'a
         if has_grown {
             let new = usize::from(identity.is_new);
             let count = self.count.fetch_add(new, Ordering::Relaxed);
-            let is_over = match self.comparison {
-                Comparison::WhileMemoryLasts => self.memory.is_exceeded(count * Self::STATE_BYTES),
-                _ => count >= FIRST_STATES,
-            };
+            let is_over = self.memory.is_exceeded(count * Self::STATE_BYTES);
             if is_over && self.trusts_hash.set(true).is_ok() {
                 self.copies.clear();
                 self.recomputed.clear();
-                if self.comparison == Comparison::WhileMemoryLasts {
-                    // Write to stderr directly, because a test harness discards the output of
-                    // `eprintln!` if the test passes.
-                    let _ = writeln!(
-                        stderr(),
-                        "note: the first {count} states have distinct hashes. Later states are \
-                         compared only by `Hash`; a higher memory limit compares more with `==`."
-                    );
-                }
+                // Write to stderr directly, because a test harness discards the output of
+                // `eprintln!` if the test passes.
+                let _ = writeln!(
+                    stderr(),
+                    "note: the first {count} states have distinct hashes. Later states are \
+                     compared only by `Hash`; a higher memory limit compares more with `==`."
+                );
             }
         }
         hash

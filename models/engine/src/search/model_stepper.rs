@@ -8,7 +8,7 @@ use stateright::Model;
 use super::distinct::Distinct;
 use super::explore::explore_with;
 use super::fingerprint::{Fingerprint, fingerprint};
-use super::identities::{Comparison, Held, Identities};
+use super::identities::{Held, Identities};
 use super::stepper::{Plane, Stepper, Successors, is_witness, is_witness_step};
 use super::{FingerprintBits, Settings};
 use crate::properties::{Condition, Exploration, Fairness, Parts, Property, classes_of};
@@ -32,7 +32,8 @@ pub type Representative<S> = Arc<dyn Fn(&S) -> S + Send + Sync>;
 /// but those runs have the same length.
 ///
 /// The search detects hash collisions by comparing states with `==`. It compares all states of an
-/// `ActorModel`. For other models, it stops comparing if the first 16,384 states have no collision.
+/// `ActorModel`. For other models, it stops comparing, and says so on standard error, if it has used
+/// a quarter of `settings.memory_max` without a collision.
 /// After a collision, thread timing may decide which counterexample is reported.
 ///
 /// # Panics
@@ -50,9 +51,7 @@ where
     M::State: Clone + Hash + PartialEq + Send + Sync,
     M::Action: Clone + Send,
 {
-    let mut settings = settings.clone();
-    settings.comparison = Comparison::FirstStates;
-    explore_model((model, properties, fairness), None, &settings)
+    explore_model((model, properties, fairness), None, settings)
 }
 
 /// Searches a model, with symmetry reduction if `representative` is given. The reduction must not

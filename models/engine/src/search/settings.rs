@@ -106,10 +106,6 @@ pub struct Settings<'a> {
     pub names_nondeterminism: bool,
     #[doc(hidden)]
     pub comparison: Comparison,
-    /// Set if [`Comparison::Sampled`] finds a collision, or cannot replay a run. The search's result
-    /// is then worthless.
-    #[doc(hidden)]
-    pub doubts_hash: Option<&'a AtomicBool>,
     /// If true, a liveness property that is undecided because of the model's boundary gets a
     /// witness if a run can continue only beyond the boundary.
     #[doc(hidden)]
@@ -158,7 +154,6 @@ impl Default for Settings<'_> {
             finishes: None,
             names_nondeterminism: false,
             comparison: Comparison::WhileMemoryLasts,
-            doubts_hash: None,
             ends_at_boundary: false,
             violations: None,
             phases: None,

@@ -13,6 +13,7 @@ pub const ROWS: Rows = Rows("multi-paxos");
 
 pub fn all() -> DefaultChecks {
     DefaultChecks {
+        default_seconds: 50.0,
         summary: summary(),
         further: Section::further([with_clients(), at_other_sizes()].concat()),
         in_ci: ROWS.searches(sizes::DEEP_MULTI_PAXOS.in_ci, 0.0),

@@ -13,6 +13,7 @@ pub const ROWS: Rows = Rows("paxos");
 
 pub fn all() -> DefaultChecks {
     DefaultChecks {
+        default_seconds: 4.0,
         summary: summary(),
         further: Section::further(vec![
             Line::holds(

@@ -13,6 +13,7 @@ pub const ROWS: Rows = Rows("raft");
 
 pub fn all() -> DefaultChecks {
     DefaultChecks {
+        default_seconds: 20.0,
         summary: summary(),
         further: Section::further([with_clients(), at_other_sizes()].concat()),
         in_ci: ROWS.searches(sizes::DEEP_RAFT.in_ci, 0.0),

@@ -13,6 +13,7 @@ pub const ROWS: Rows = Rows("2pc");
 
 pub fn all() -> DefaultChecks {
     DefaultChecks {
+        default_seconds: 0.5,
         summary: summary(),
         further: Section::further(vec![
             Line::holds(

@@ -71,9 +71,13 @@ fn run_all(
 ) -> Result<Vec<Finished>, UsageError> {
     let mut printer = Printer::new(invocation, checks);
     let lanes = invocation.options.limits.lanes(usual.len());
-    let watchdog = Watchdog::new(Pace::new(usual, lanes));
+    let watchdog = Watchdog::new(Pace::new(usual, lanes), usual.len());
     watchdog.during(|| {
-        run_rows(invocation, usual, lanes, &watchdog, &mut printer)?;
+        let mut rows = usual.to_vec();
+        while !rows.is_empty() {
+            run_rows(invocation, &rows, lanes, &watchdog, &mut printer)?;
+            rows = watchdog.take_set_aside();
+        }
         if !deep.is_empty() && printer.finished.len() == usual.len() {
             printer.begin_deep_checks();
             run_rows(invocation, deep, 1, &watchdog, &mut printer)?;

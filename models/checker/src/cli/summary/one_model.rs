@@ -61,11 +61,11 @@ pub fn run(
     // The main search is the longest, so it comes last and gets all threads. A program that reads
     // JSON expects its line first.
     let lanes = options.limits.lanes(others.len());
-    let mut stages = [(&others[..], lanes), (main, 1), (deep, 1)];
+    let mut stages = [(&others[..], lanes), (main, 1)];
     if options.format == Format::Json {
         stages.swap(0, 1);
     }
-    let watchdog = Watchdog::new(Pace::new(&all, lanes));
+    let watchdog = Watchdog::new(Pace::new(&all, lanes), all.len() - deep.len());
     let mut session = Session {
         invocation,
         entry,
@@ -75,8 +75,15 @@ pub fn run(
         is_over: false,
     };
     watchdog.during(|| {
-        let mut stages = stages.into_iter();
-        stages.try_for_each(|(rows, lanes)| session.run_rows(rows, lanes))
+        for (rows, lanes) in stages {
+            session.run_rows(rows, lanes)?;
+        }
+        while let rows = watchdog.take_set_aside()
+            && !rows.is_empty()
+        {
+            session.run_rows(&rows, lanes.min(rows.len()))?;
+        }
+        session.run_rows(deep, 1)
     })?;
     // The reports, the tables and the diagram follow the order of the list.
     let place = |it: &Finished| all.iter().position(|row| row.words == it.row.words);

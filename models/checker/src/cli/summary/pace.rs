@@ -1,5 +1,5 @@
-//! Decides how long the default run goes on after a violation. The bug that has caused it can make
-//! other checks endless, for example by letting a log grow forever.
+//! Decides when a check has overrun its usual time. A bug can make some checks endless, for example
+//! by letting a log grow forever, while others find it at once.
 
 use std::time::Duration;
 
@@ -42,14 +42,22 @@ impl Pace {
         }
     }
 
-    /// Whether a check that has taken `elapsed` should stop, if the run has taken `run_elapsed`.
+    /// How much longer than listed the checks take.
+    fn factor(&self) -> f32 {
+        self.measured_seconds / self.listed_seconds
+    }
+
+    /// Whether a check that has taken `elapsed` has overrun its usual time.
+    pub fn has_overrun(&self, row: &Row, elapsed: Duration) -> bool {
+        let allowed = row.seconds.map(|it| TOLERANCE * self.factor() * it + 1.0);
+        allowed.is_some_and(|it| elapsed.as_secs_f32() > it)
+    }
+
+    /// Whether a check that has taken `elapsed` should stop after a failure, if the run has taken
+    /// `run_elapsed`.
     pub fn is_overdue(&self, row: &Row, elapsed: Duration, run_elapsed: Duration) -> bool {
-        let Some(seconds) = row.seconds else {
-            return false;
-        };
-        let factor = self.measured_seconds / self.listed_seconds;
-        elapsed.as_secs_f32() > TOLERANCE * factor * seconds + 1.0
-            || run_elapsed.as_secs_f32() >= factor * self.run_seconds
+        let is_run_late = run_elapsed.as_secs_f32() >= self.factor() * self.run_seconds;
+        self.has_overrun(row, elapsed) || row.seconds.is_some() && is_run_late
     }
 }
 

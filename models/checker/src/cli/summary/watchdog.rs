@@ -1,5 +1,5 @@
 //! Stops the checks of the default run: all of them at Ctrl-C, and the overdue ones once some check
-//! has failed.
+//! has failed. Until then, it sets an overdue check aside, so that the others come first.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, channel};
@@ -18,6 +18,10 @@ use crate::reports::report::Outcome;
 /// The time between two looks at the running checks.
 const INTERVAL: Duration = Duration::from_millis(20);
 
+/// A check that was set aside gets this many times as long when it starts again. The abandoned
+/// attempts therefore take at most a third longer than the last one.
+const PATIENCE_FACTOR: u32 = 4;
+
 pub struct Watchdog {
     begun: Instant,
     watched: Mutex<Watched>,
@@ -29,21 +33,32 @@ struct Watched {
     /// Whether the results of the remaining checks are not needed.
     is_over: bool,
     running: Vec<Running>,
+    set_aside: Vec<Row>,
+    /// The number of checks that have yet to begin, or to begin again. If there is none, nothing is
+    /// gained by setting a check aside.
+    waiting: usize,
+    /// A check is set aside after this many times the allowance of `pace`.
+    patience: u32,
 }
 
 struct Running {
     row: Row,
     begun: Instant,
     stop: Arc<AtomicBool>,
+    is_set_aside: bool,
 }
 
 impl Watchdog {
-    pub fn new(pace: Pace) -> Self {
+    /// Only the first `checks` that begin may be set aside.
+    pub fn new(pace: Pace, checks: usize) -> Self {
         let watched = Watched {
             pace,
             has_failed: false,
             is_over: false,
             running: Vec::new(),
+            set_aside: Vec::new(),
+            waiting: checks,
+            patience: 1,
         };
         Self {
             begun: Instant::now(),
@@ -65,7 +80,7 @@ impl Watchdog {
         })
     }
 
-    /// Performs the check of `row`, unless Ctrl-C was pressed. See [`Finished::run`].
+    /// Performs the check of `row`, unless Ctrl-C was pressed or it is set aside. See [`Finished::run`].
     pub fn run(
         &self,
         line: &CommandLine,
@@ -78,30 +93,54 @@ impl Watchdog {
         let mut limits = limits.clone();
         limits.stop = Some(self.begin(row));
         let finished = Finished::run(line, row, &limits)?;
-        self.end(&finished);
-        Ok(Some(finished))
+        Ok(self.end(finished))
+    }
+
+    /// Returns the checks that were set aside, and gives them more time. The caller must run them
+    /// again.
+    pub fn take_set_aside(&self) -> Vec<Row> {
+        let mut watched = self.watched();
+        let mut rows = std::mem::take(&mut watched.set_aside);
+        if watched.is_over {
+            rows.clear();
+        }
+        rows.sort_by(|one, other| one.rank.total_cmp(&other.rank));
+        watched.patience = watched.patience.saturating_mul(PATIENCE_FACTOR);
+        rows
     }
 
     /// Returns the flag at which the check of `row` must stop. It may be set already.
     fn begin(&self, row: &Row) -> Arc<AtomicBool> {
         let stop = Arc::new(AtomicBool::new(false));
-        self.watched().running.push(Running {
+        let mut watched = self.watched();
+        watched.waiting = watched.waiting.saturating_sub(1);
+        watched.running.push(Running {
             row: row.clone(),
             begun: Instant::now(),
             stop: Arc::clone(&stop),
+            is_set_aside: false,
         });
+        drop(watched);
         self.look();
         stop
     }
 
-    fn end(&self, finished: &Finished) {
+    fn end(&self, finished: Finished) -> Option<Finished> {
         let mut watched = self.watched();
+        let mut own = watched.running.iter().filter(|it| it.row == finished.row);
+        let is_set_aside = finished.is_abandoned && own.any(|it| it.is_set_aside);
         watched.running.retain(|it| it.row != finished.row);
+        if is_set_aside {
+            watched.set_aside.push(finished.row);
+            watched.waiting += 1;
+            return None;
+        }
         match finished.outcome {
             Outcome::AsExpected => watched.pace.note_pass(&finished.row, finished.elapsed),
             Outcome::NotAsExpected => watched.has_failed = true,
             Outcome::NotExhausted => {}
         }
+        Some(finished)
     }
 
     /// Stops every check, including those that begin later.
@@ -111,13 +150,18 @@ impl Watchdog {
     }
 
     fn look(&self) {
-        let watched = self.watched();
-        for check in &watched.running {
+        let watched = &mut *self.watched();
+        for check in &mut watched.running {
             let elapsed = check.begun.elapsed();
             let is_overdue = watched
                 .pace
                 .is_overdue(&check.row, elapsed, self.begun.elapsed());
             if interrupt::is_set() || watched.is_over || watched.has_failed && is_overdue {
+                check.stop.store(true, Ordering::Relaxed);
+            } else if watched.waiting > 0
+                && (watched.pace).has_overrun(&check.row, elapsed / watched.patience)
+            {
+                check.is_set_aside = true;
                 check.stop.store(true, Ordering::Relaxed);
             }
         }

@@ -49,21 +49,12 @@ pub(super) struct Found<M: Model> {
 
 const CUT_RUN: &str = "That run may be a livelock. `liveness_within_bounds` ignores such runs.";
 
-/// The flags that interrupt the searches of one checker.
-#[derive(Default)]
-pub(super) struct Interrupts {
-    pub is_dropped: AtomicBool,
-    /// Ends the search that compares a sample of the states. A collision sets this flag too.
-    pub ends_sampled: AtomicBool,
-}
-
-struct StopOnDrop(Arc<Interrupts>);
+/// Sets the flag that interrupts the search.
+struct StopOnDrop(Arc<AtomicBool>);
 
 impl Drop for StopOnDrop {
     fn drop(&mut self) {
-        // In this order, the sampled search cannot mistake the drop for a collision.
-        self.0.is_dropped.store(true, Ordering::SeqCst);
-        self.0.ends_sampled.store(true, Ordering::SeqCst);
+        self.0.store(true, Ordering::Relaxed);
     }
 }
 
@@ -99,17 +90,17 @@ impl<M: Checkable> QuorateChecker<M> {
     pub(super) fn spawn(
         declaration: Declaration<M>,
         rules: Rules,
-        search: impl FnOnce(&(dyn Fn(&Progress) + Sync), &Interrupts) -> Found<M> + Send + 'static,
+        search: impl FnOnce(&(dyn Fn(&Progress) + Sync), &AtomicBool) -> Found<M> + Send + 'static,
     ) -> Self {
         let progress = Arc::<Mutex<Progress>>::default();
         let found = Arc::<OnceLock<Found<M>>>::default();
-        let interrupts = Arc::<Interrupts>::default();
+        let is_dropped = Arc::<AtomicBool>::default();
         let thread = thread::spawn({
             let progress = Arc::clone(&progress);
             let found = Arc::clone(&found);
-            let interrupts = Arc::clone(&interrupts);
+            let is_dropped = Arc::clone(&is_dropped);
             move || {
-                let result = search(&|it| *lock(&progress) = *it, &interrupts);
+                let result = search(&|it| *lock(&progress) = *it, &is_dropped);
                 // A panic fails `join`, but the discoveries before it remain.
                 fail_if_panicked(&found.get_or_init(|| result).exploration);
             }
@@ -120,7 +111,7 @@ impl<M: Checkable> QuorateChecker<M> {
             progress,
             found,
             thread: Some(thread),
-            _stop: StopOnDrop(interrupts),
+            _stop: StopOnDrop(is_dropped),
         }
     }
 

@@ -1,14 +1,13 @@
 //! Offers the full search through the interface of Stateright's `CheckerBuilder`.
 
 use std::collections::BTreeSet;
-use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::sync::atomic::AtomicBool;
+use std::time::Duration;
 
 use stateright::{Expectation, HasDiscoveries, Model};
 
 use super::declaration::Declaration;
-use super::fairness::has_actor_actions;
-use super::verdicts::{note, note_initial_goal};
+use super::verdicts::note_initial_goal;
 use crate::properties::{Checkable, Condition, Exploration, Fairness, Progress, Property};
 use crate::search::Settings;
 use crate::search::arrivals::{IGNORED_ADVICE, check_again};
@@ -20,7 +19,7 @@ mod checker;
 mod paths;
 
 pub use checker::QuorateChecker;
-use checker::{Found, Interrupts, Rules};
+use checker::{Found, Rules};
 
 /// Adds `quorate()` to every Stateright model, as a replacement for `checker()`.
 ///
@@ -56,11 +55,7 @@ pub trait Quorate: Checkable + Sized {
             states: 0,
             timeout: None,
             finish_when: HasDiscoveries::All,
-            // Stateright's sets hash no length, so an `ActorModel`'s states collide systematically.
-            comparison: match has_actor_actions::<Self>() {
-                true => Comparison::Always,
-                false => Comparison::Sampled,
-            },
+            comparison: Comparison::Always,
             ignores_cut_runs: false,
         }
     }
@@ -129,14 +124,15 @@ impl<M: Checkable> QuorateBuilder<M> {
         self
     }
 
-    /// Merges states that have the same hash, as Stateright does.
+    /// Merges states that have the same hash, as Stateright does. That saves time and memory, but
+    /// **hides a state whose hash collides with another's.**
     pub fn trust_hash(mut self) -> Self {
         self.comparison = Comparison::Never;
         self
     }
 
-    /// Compares every state with `==`, instead of a sample. That needs more time and memory.
-    /// This is the default for an `ActorModel`.
+    /// Compares the states that have the same hash with `==`. This is the default, so the call only
+    /// undoes [`trust_hash`](Self::trust_hash).
     pub fn compare_all(mut self) -> Self {
         self.comparison = Comparison::Always;
         self
@@ -179,8 +175,8 @@ impl<M: Checkable> QuorateBuilder<M> {
             ignores_cut_runs: self.ignores_cut_runs,
         };
         let declaration = self.declaration.clone();
-        QuorateChecker::spawn(declaration, rules, move |progress, interrupts| {
-            self.search(progress, interrupts)
+        QuorateChecker::spawn(declaration, rules, move |progress, is_dropped| {
+            self.search(progress, is_dropped)
         })
     }
 
@@ -199,7 +195,7 @@ impl<M: Checkable> QuorateBuilder<M> {
         }
     }
 
-    fn search(&self, progress: &(dyn Fn(&Progress) + Sync), interrupts: &Interrupts) -> Found<M> {
+    fn search(&self, progress: &(dyn Fn(&Progress) + Sync), is_dropped: &AtomicBool) -> Found<M> {
         let (own, fairness) = (&self.declaration, self.declaration.assumptions());
         let kinds = Vec::from_iter(own.properties.iter().map(|it| stateright::Property::<M> {
             name: it.name,
@@ -210,7 +206,6 @@ impl<M: Checkable> QuorateBuilder<M> {
             condition: |_, _| true,
         }));
         let finishes = |found: &BTreeSet<&'static str>| self.finish_when.matches(found, &kinds);
-        let start = Instant::now();
         let mut settings = Settings {
             threads: self.threads,
             ..Settings::default()
@@ -219,35 +214,14 @@ impl<M: Checkable> QuorateBuilder<M> {
         settings.memory_max = usize::MAX;
         settings.time_max = self.timeout;
         settings.progress = Some(progress);
-        settings.interrupt = Some(&interrupts.is_dropped);
+        settings.interrupt = Some(is_dropped);
         settings.depth_max = self.depth.wrapping_sub(1);
         settings.generated_max = Some(self.states).filter(|it| *it > 0).unwrap_or(usize::MAX);
         settings.finishes = Some(&finishes);
         settings.comparison = self.comparison;
         (settings.decides_within_boundary, settings.ends_at_boundary) = (true, true);
         let parts = (&*own.model, &own.properties[..], &fairness[..]);
-        let conclude = |found: Exploration<M>, settings: &Settings<'_>| {
-            self.without_redelivery(found, &fairness, settings)
-        };
-        if self.comparison == Comparison::Sampled {
-            let mut first = settings.clone();
-            first.doubts_hash = Some(&interrupts.ends_sampled);
-            first.interrupt = Some(&interrupts.ends_sampled);
-            let found = explore_model(parts, None, &first);
-            let doubts_hash = interrupts.ends_sampled.load(Ordering::SeqCst)
-                && !interrupts.is_dropped.load(Ordering::SeqCst);
-            if !doubts_hash {
-                return conclude(found, &settings);
-            }
-            note(
-                "hashes do not tell this model's states apart, so the search starts again and \
-                 keeps every state. If `Hash` omits a field on purpose, the search may never \
-                 end: omit the field from `==` too, or call `trust_hash`.",
-            );
-            settings.comparison = Comparison::Always;
-            settings.time_max = self.timeout.map(|it| it.saturating_sub(start.elapsed()));
-        }
-        conclude(explore_model(parts, None, &settings), &settings)
+        self.without_redelivery(explore_model(parts, None, &settings), &fairness, &settings)
     }
 
     /// Withdraws each pass of a liveness property that needs a message to arrive again.

@@ -44,6 +44,8 @@ pub struct Searched {
     pub progress: Progress,
     pub facts: Facts,
     pub findings: Vec<Finding<Script>>,
+    /// A run whose last step panics.
+    pub panic: Option<Script>,
 }
 
 /// An optional callback that receives interim results while the search is still running.
@@ -95,6 +97,7 @@ pub fn search(
         _ => 0,
     };
     let mut searched = phases.result(end);
+    searched.panic = phases.panic(end)?;
     if settings.engine == Engine::Stateright && end == End::Exhausted {
         searched.facts.reached = phases.prefix.all_tuples();
     }
@@ -338,12 +341,33 @@ impl Phases<'_, '_> {
         dropped >> liveness & 1 == 0
     }
 
+    /// The run to a panic, if the search has met one.
+    fn panic(&mut self, end: End) -> Result<Option<Script>, Declined> {
+        if let Some(script) = self.prefix.panic(self.settings) {
+            return Ok(Some(script));
+        }
+        if let Some(((number, _), stable)) = self.stable.run_to_panic() {
+            return Ok(Some(self.prefix.script(
+                number,
+                stable,
+                true,
+                self.settings,
+            )));
+        }
+        // The step counted as having no effect, so only the runs that were found are valid.
+        if self.stable.has_panicked() && end != End::Found {
+            return Err(Declined::new("the model panicked after stabilisation"));
+        }
+        Ok(None)
+    }
+
     fn result(&mut self, end: End) -> Searched {
         Searched {
             end,
             findings: (0..self.plan.methods.len())
                 .map(|it| self.finding(it))
                 .collect(),
+            panic: None,
             progress: Progress {
                 elapsed: self.monitor.elapsed(),
                 ..self.prefix.search.progress

@@ -257,6 +257,7 @@ impl Plan {
                 unscoped: those(&|it| {
                     !it.condition.is_liveness() && scopes.clauses.iter().all(|own| own.0 != it.name)
                 }),
+                panic: 0,
             },
             ending,
             safety: those(&|it| !it.condition.is_liveness() && !it.condition.witness_is_example()),
@@ -285,6 +286,15 @@ impl Plan {
             methods,
             rounds: scopes.rounds.clone(),
         })
+    }
+
+    /// Makes a step that panics a finding. It ends the search, unless that is aimed at one property.
+    pub fn catch_panics(&mut self, settings: &Settings<'_>) {
+        let unused_bit = Mask::checked_shl(1, self.methods.len() as u32);
+        self.properties.panic = unused_bit.unwrap_or(0);
+        if settings.stop_at.is_none() {
+            self.ending |= self.properties.panic;
+        }
     }
 
     /// True if the search can stop. `witnessed` is the set of properties for which the search has

@@ -16,15 +16,18 @@ use super::ids::{Cache, IdModel, locals};
 use super::phases::{self, Publish, Searched};
 use super::plan::Plan;
 use super::verdicts::conclusions::{Conclusions, Reduced, empty_exploration};
+use super::verdicts::findings::Finding;
 use super::verdicts::replay;
 use super::{Declined, guarded};
-use crate::properties::{Exploration, Parts};
+use crate::properties::{End, Exploration, Parts};
 use crate::search::Settings;
 use crate::search::actors::erased::Synchrony;
 use crate::search::monitor::Monitor;
 use crate::search::short::Short;
 use crate::search::synchronous::{Mask, each};
 use crate::tell;
+
+const UNCONFIRMED_PANIC: &str = "the run to a panic of the model cannot be replayed";
 
 /// A callback that receives verdicts before the search ends.
 pub type Early<'a, M> = Option<&'a dyn Fn(Reduced<M>)>;
@@ -151,7 +154,7 @@ fn search(
 ///
 /// # Errors
 ///
-/// If the model needs a full search instead. For example, if the model panics, this search cannot
+/// If the model needs a full search instead. For example, if a property panics, this search cannot
 /// report the run that leads to the panic.
 pub(crate) fn explore_tuples(
     parts @ (model, properties, fairness): Parts<'_, Synchrony>,
@@ -179,7 +182,11 @@ pub fn reduce(
 ) -> Result<Reduced<Synchrony>, Declined> {
     guarded(|| {
         let mut ids = IdModel::new(model, properties)?;
-        let plan = Plan::new(parts, &mut ids, scopes, settings)?;
+        let mut plan = Plan::new(parts, &mut ids, scopes, settings)?;
+        // The search by rounds also takes steps that no run has, so it gives up at a panic.
+        if plan.rounds.is_none() {
+            plan.catch_panics(settings);
+        }
         if !matches!(model.model.init_network, Network::UnorderedDuplicating(..)) {
             return Err(Declined::new("it needs a duplicating network"));
         }
@@ -189,17 +196,29 @@ pub fn reduce(
                              progress,
                              facts,
                              findings,
+                             panic,
                          }| {
             let (ids, mut conclusions) = (&mut *ids.borrow_mut(), Conclusions { parts, facts });
             ids.update();
+            // A search that is aimed at one property reports a panic only if it finds nothing else.
+            let panic = panic.filter(|_| settings.stop_at.is_none() || end != End::Found);
+            let panic = panic.map(|script| replay::panic_of(ids, &script));
+            let panic = panic.map(|it| it.ok_or_else(|| Declined::new(UNCONFIRMED_PANIC)));
+            let panic = panic.transpose()?;
             let verdicts = properties.iter().zip(findings).map(|(property, finding)| {
+                let finding = match finding {
+                    Finding::Witness(script) => Finding::Witness(script),
+                    _ if panic.is_some() => Finding::Unknown,
+                    other => other,
+                };
                 conclusions.verdict(property, finding.map(|it| replay::run_of(ids, &it)))
             });
             let mut verdicts: Vec<_> = verdicts.try_collect()?;
             conclusions.apply_refusal(&mut verdicts);
             let exploration = Exploration {
                 progress,
-                end,
+                end: panic.as_ref().map_or(end, |_| End::Panicked),
+                panic,
                 verdicts,
                 ..empty_exploration()
             };

@@ -2,7 +2,6 @@
 //! replayed on the model and validated.
 
 use std::hash::Hash;
-use std::sync::atomic::Ordering;
 
 use stateright::Model;
 
@@ -191,10 +190,6 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
     ///
     /// If `self.successors` is `None`, or if no nondeterministic step is found.
     fn nondeterministic(&self, Diverged { run, message }: Diverged<M>) -> Vec<Verdict<M>> {
-        if let Some(flag) = self.search.settings.doubts_hash {
-            flag.store(true, Ordering::Relaxed);
-            return Vec::new();
-        }
         let Some(searched) = self.successors else {
             panic!("{message}");
         };

@@ -43,11 +43,15 @@ pub fn search(
     let mut merged = Prefix::new(cache, plan, None)?;
     merged.search.merges = true;
     let mut findings = vec![Finding::Unknown; plan.methods.len()];
-    let mut confirmed: Mask = 0;
+    let (mut confirmed, mut panic): (Mask, _) = (0, None);
     let end = loop {
         monitor.enter(merged.search.progress, String::new());
         for property in each(merged.witnessed & !confirmed) {
-            findings[property] = Finding::Witness(confirm(&merged, plan, monitor, property)?);
+            let script = confirm(&merged, plan, monitor, property)?;
+            match findings.get_mut(property) {
+                Some(finding) => *finding = Finding::Witness(script),
+                None => panic = Some(script),
+            }
             merged.steps.cache.group.check()?;
             confirmed |= 1 << property;
             plan.announce(1 << property, monitor.settings);
@@ -81,7 +85,10 @@ pub fn search(
         }
     }
     merged.steps.cache.group.check()?;
-    let searched = result(&merged, findings, end, monitor);
+    let searched = Searched {
+        panic,
+        ..result(&merged, findings, end, monitor)
+    };
     if let Some(report) = monitor.settings.progress {
         report(&searched.progress);
     }
@@ -116,10 +123,10 @@ fn confirm(
         }
         let is_over = exact.is_complete() || exact.search.expanded >= GUIDED_MAX;
         if is_over || monitor.limit(0, 0).is_some() {
-            let name = plan.properties.names[property];
-            return Err(Declined(format!(
-                "no run has confirmed a suspect of '{name}'"
-            )));
+            return Err(Declined(match plan.properties.names.get(property) {
+                Some(name) => format!("no run has confirmed a suspect of '{name}'"),
+                None => "no run has confirmed a panic in a merged state".to_owned(),
+            }));
         }
         exact.expand(CHUNK, monitor)?;
     }
@@ -150,6 +157,7 @@ fn result(
     Searched {
         end,
         findings,
+        panic: None,
         progress: Progress {
             elapsed: monitor.elapsed(),
             ..merged.search.progress

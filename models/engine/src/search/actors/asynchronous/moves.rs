@@ -184,11 +184,11 @@ impl Moves {
                 // earlier step. Other kinds of step are never skipped as duplicates, because the
                 // report must know, for example, which timers have fired.
                 let is_plain = matches!(event.1, Input::Deliver(_)) && outcome.violated == 0;
-                let local = outcome.local;
+                let (local, violated) = (outcome.local, outcome.violated);
                 for history in space.histories(before, step) {
                     let is_same =
                         |it: &Move| (it.local, it.history, it.sent) == (local, history, sent);
-                    if (local, history) == (from, before) {
+                    if (local, history, violated) == (from, before, 0) {
                         bits::insert_all(&mut answers, self.sets.get(sent));
                     } else if !(is_plain && self.all[first..].iter().any(is_same)) {
                         self.all.push(Move {

@@ -11,6 +11,7 @@ use crate::search::actors::ids::network::{HISTORY, LOCALS};
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Canonical, Event, Input, Part, Tuple, locals};
 use crate::search::actors::verdicts::findings::{Script, Stabilised};
+use crate::search::synchronous::each;
 
 /// Decides whether a run is still acceptable after steps were removed from it. The first slice is
 /// the final state of the shortened run. The second is the final state of the original run.
@@ -164,6 +165,12 @@ impl Prefix<'_> {
             prefix,
             stable: None,
         })
+    }
+
+    /// Returns a run whose last step panics, if the search has found one.
+    pub fn panic(&mut self, settings: &Settings<'_>) -> Option<Script> {
+        let index = each(self.steps.cache.properties.panic).next()?;
+        self.witness(index, settings)
     }
 
     /// Builds a run that reaches the state with id `number`, stabilises there, and continues with

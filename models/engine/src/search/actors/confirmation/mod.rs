@@ -19,7 +19,7 @@ use super::full::explore_by_ticks;
 use super::reduced::reduce;
 use super::verdicts::conclusions::{Facts, Reduced};
 use super::{DELIVERIES_END, Declined};
-use crate::properties::{Answer, Exploration, NO_DEADLOCK, Parts, Property, Verdict};
+use crate::properties::{Answer, Exploration, NO_DEADLOCK, Parts, Progress, Property, Verdict};
 use crate::search::Settings;
 use crate::search::as_stateright::PROPERTIES_MAX;
 use crate::tell;
@@ -107,10 +107,21 @@ fn add_unconfirmed(
         let undecided = |it: &Property<Synchrony>| Verdict::new(it.clone(), None, false);
         return found.verdicts.extend(properties.iter().map(undecided));
     }
-    let own = explore_by_ticks(parts, settings);
+    let mut own = explore_by_ticks(parts, settings);
     found.progress.elapsed += own.progress.elapsed;
-    (found.end, found.panic) = (own.end, own.panic);
+    adopt_end(found, &mut own);
     found.verdicts.extend(own.verdicts);
+}
+
+/// Lets a check end as its `later` search did. If that one stopped, the counts become its own too.
+fn adopt_end(found: &mut Exploration<Synchrony>, later: &mut Exploration<Synchrony>) {
+    (found.end, found.panic) = (later.end, later.panic.take());
+    if !later.exhausted() {
+        found.progress = Progress {
+            elapsed: found.progress.elapsed,
+            ..later.progress
+        };
+    }
 }
 
 impl Confirmation<'_> {
@@ -162,7 +173,7 @@ impl Confirmation<'_> {
         let mut is_proof = false;
         if found.exhausted() {
             let mut ours = self.search_with_quorate(model)?;
-            found.end = ours.exploration.end;
+            adopt_end(&mut found, &mut ours.exploration);
             found.progress.elapsed += ours.exploration.progress.elapsed;
             if found.exhausted() {
                 let their_tuples = search.reduced.take_tuples();
@@ -213,8 +224,8 @@ impl Confirmation<'_> {
                 liveness::confirm(parts, self.scopes, self.settings, self.breadth_first);
             exploration.progress.elapsed += start.elapsed();
             match confirmed {
-                Ok(own) => {
-                    exploration.end = own.exploration.end;
+                Ok(mut own) => {
+                    adopt_end(exploration, &mut own.exploration);
                     exploration.verdicts.extend(own.exploration.verdicts);
                     facts.settled = own.facts.settled;
                     facts.late = own.facts.late;

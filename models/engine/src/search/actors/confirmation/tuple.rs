@@ -30,7 +30,9 @@ impl Tuple {
         let actor = |index: usize| {
             let timers = state.timers_set[index].iter().cloned();
             let choices = state.random_choices[index].map.iter();
-            let choices = choices.map(|(key, options)| (key.clone(), options.clone()));
+            // The order of a choice's options has no effect.
+            let sorted = |options: &Vec<Key>| options.iter().cloned().sorted_short().collect();
+            let choices = choices.map(|(key, options)| (key.clone(), sorted(options)));
             Actor {
                 state: ErasedState::clone(&state.actor_states[index]),
                 timers: timers.sorted_short().collect(),

@@ -216,6 +216,7 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static> PartialS
         new.liveness = self.liveness.iter().cloned().map(erased_liveness).collect();
         new.late_safety = self.late_safety;
         new.links_replace_crashes = self.links_replace_crashes;
+        new.assumes_no_transient_faults = self.assumes_no_transient_faults;
         (new.stabilises, new.is_timed_from_start) = (self.stabilises, self.is_timed_from_start);
         new.durations = self.durations.clone();
         if self.late_safety == Some(true) || self.is_timed_from_start {

@@ -210,6 +210,11 @@ impl Group {
         self.numbers[&product(outer, inner)]
     }
 
+    /// The result of applying each generator after `permutation`.
+    pub fn successors(&self, permutation: Permutation) -> &[Permutation] {
+        &self.elements[usize::from(permutation)].successors
+    }
+
     /// The indexes of swaps that, applied in this order, form `permutation`.
     #[inline]
     pub fn factors(&self, permutation: Permutation) -> &[u8] {
@@ -268,7 +273,7 @@ impl Group {
         let mut seen = HashSet::from_iter([colours.clone()]);
         let (mut found, mut next) = (vec![IDENTITY], 0);
         while let Some(&permutation) = found.get(next) {
-            for &successor in &self.elements[usize::from(permutation)].successors {
+            for &successor in self.successors(permutation) {
                 let sources = &self.elements[usize::from(self.inverse(successor))].map;
                 if seen.insert(product(&colours, sources)) {
                     found.push(successor);

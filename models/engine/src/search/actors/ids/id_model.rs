@@ -27,6 +27,7 @@ use crate::search::actors::model::per_round::{Fact, facts};
 use crate::search::actors::model::renaming::Renaming;
 use crate::search::actors::model::span::Span;
 use crate::search::actors::model::step::{Effects, Own};
+use crate::search::distinct::is_same;
 use crate::search::erased::{ErasedState, Key};
 use crate::search::fingerprint::fingerprint;
 use crate::search::short::{Short, sort_short};
@@ -281,6 +282,24 @@ impl IdModel {
     pub fn recorded(&mut self, history: Id, record: Record) -> Id {
         let next = self.changed(self.parts.histories.get(history), record);
         next.map_or(history, |it| self.parts.histories.intern(it))
+    }
+
+    /// Whether `records` turn the history `from` into `to`. This hashes nothing.
+    pub fn records_lead_to(
+        &self,
+        from: Id,
+        records: impl IntoIterator<Item = Record>,
+        to: Id,
+    ) -> bool {
+        let (first, mut last) = (self.parts.histories.get(from), None);
+        for record in records {
+            last = self
+                .changed(last.as_ref().unwrap_or(first), record)
+                .or(last);
+        }
+        last.map_or(from == to, |last| {
+            is_same(self.parts.histories.get(to), &last)
+        })
     }
 
     /// Whether `record` would change `history`. Unlike [`Self::recorded`], it hashes nothing.

@@ -66,6 +66,8 @@ pub struct Cache {
     /// The cached results of `Self::step`. All threads share them.
     steps: Arc<Mutex<Steps>>,
     records: HashMap<(Id, Record), Id>,
+    /// Stands for the arguments of `Self::recorded` whose images are checked. All threads share it.
+    compared_records: Arc<Mutex<HashSet<(Id, Record)>>>,
     orbits: Orbits,
     comparisons: Comparisons,
     /// The timeouts that `Self::note` has already recorded, each with what happened to it, such as
@@ -83,6 +85,7 @@ impl Cache {
             views: Views::new(&properties, Mask::MAX),
             properties: Arc::new(properties),
             steps: Arc::default(),
+            compared_records: Arc::default(),
             records: HashMap::default(),
             orbits: Orbits::default(),
             comparisons: Comparisons::default(),
@@ -99,6 +102,7 @@ impl Cache {
             group: Arc::clone(&self.group),
             properties: Arc::clone(&self.properties),
             steps: Arc::clone(&self.steps),
+            compared_records: Arc::clone(&self.compared_records),
             records: HashMap::default(),
             orbits: self.orbits.fork(),
             comparisons: Comparisons::default(),
@@ -136,17 +140,8 @@ impl Cache {
             return *known;
         }
         let next = self.model.recorded(history, record);
-        let fixed_by = self.fixing(Part::History, history)
-            & self.fixing(Part::Envelope, record.envelope)
-            & self.fixing(Part::History, next);
-        for &by in &self.permutations(fixed_by)[1..] {
-            let [before, after] = [history, next].map(|it| self.image(Part::History, it, by));
-            let envelope = self.image(Part::Envelope, record.envelope, by);
-            let image = Record { envelope, ..record };
-            let known = self.records.entry((before, image));
-            if *known.or_insert_with(|| self.model.recorded(before, image)) != after {
-                self.refute_history();
-            }
+        if self.group.order() > 1 {
+            self.compare_records(history, record, next);
         }
         self.records.insert((history, record), next);
         next
@@ -161,32 +156,10 @@ impl Cache {
             has_changed |= after != before;
             after
         });
-        if !has_changed || sent.len() < 2 {
-            return next;
-        }
-        // Check symmetry by repeating the step with permuted actor ids. The resulting history must
-        // equal `next` under the same permutation. The two can differ if interchangeable actors
-        // send their messages in different orders.
-        let fixed_by = self.fixing(Part::History, history)
-            & self.fixing_step(local, input)
-            & self.fixing(Part::History, next);
-        for &by in &self.permutations(fixed_by)[1..] {
-            let [before, after] = [history, next].map(|it| self.image(Part::History, it, by));
-            let (local, input) = (
-                self.image(Part::Local, local, by),
-                self.input_image(input, by),
-            );
-            let theirs = self.step(local, input);
-            let records = theirs.iter().flat_map(|it| Record::all(input, &it.sent));
-            if records.fold(before, |it, record| self.recorded(it, record)) != after {
-                self.refute_history();
-            }
+        if has_changed && sent.len() > 1 {
+            self.compare_orders_of_records(history, (local, input), sent, next);
         }
         next
-    }
-
-    fn refute_history(&self) {
-        (self.group).refute(|| "the history differs from its image".to_owned());
     }
 
     /// Records whether a step was taken, disabled, postponed and so on, so that this can be

@@ -22,6 +22,8 @@ use crate::search::short::Short;
 /// An orbit, as all threads share it.
 struct Orbit {
     members: Vec<Id>,
+    /// For each member, a permutation that maps the first member to it.
+    from_first: Vec<Permutation>,
     /// `swapped[m * swaps + s]` is the index in `members` of member `m`'s image under swap `s`.
     swapped: Vec<u32>,
 }
@@ -32,6 +34,8 @@ struct Member {
     hash: u64,
     /// The swaps that leave the value unchanged.
     fixed_by: Swaps,
+    /// Maps the orbit's first member to this one.
+    from_first: Permutation,
     /// The orbit's first index in `Orbits::members`, and its size.
     first: u32,
     size: u32,
@@ -121,12 +125,17 @@ impl Cache {
     fn generate_orbit(&mut self, part: Part, id: Id) -> Option<Orbit> {
         let group = Arc::clone(&self.group);
         let (mut members, mut indexes) = (vec![id], HashMap::from_iter([(id, 0)]));
-        let (mut generated, mut next) = (Vec::new(), 0);
+        let (mut from_first, mut generated, mut next) = (vec![IDENTITY], Vec::new(), 0);
         while let Some(&member) = members.get(next) {
-            for generator in &group.generators {
+            for (generator, by) in group
+                .generators
+                .iter()
+                .zip(group.successors(from_first[next]))
+            {
                 let image = self.renamed(part, member, generator);
                 generated.push(*indexes.entry(image).or_insert_with(|| {
                     members.push(image);
+                    from_first.push(*by);
                     members.len() as u32 - 1
                 }));
             }
@@ -136,12 +145,17 @@ impl Cache {
             next += 1;
         }
         let swapped = swapped(&group, members.len(), &generated)?;
-        Some(Orbit { members, swapped })
+        Some(Orbit {
+            members,
+            from_first,
+            swapped,
+        })
     }
 
     fn shared_orbit(&mut self, part: Part, id: Id) -> Arc<Orbit> {
         let alone = |group: &Group| Orbit {
             members: vec![id],
+            from_first: vec![IDENTITY],
             swapped: vec![0; group.swaps.len()],
         };
         if self.group.order() == 1 {
@@ -173,6 +187,7 @@ impl Cache {
                 id: member,
                 hash: self.hash(part, member),
                 fixed_by: self.group.filter(self.group.all_swaps(), is_fixed),
+                from_first: orbit.from_first[index],
                 first,
                 size: orbit.members.len() as u32,
             });
@@ -200,6 +215,12 @@ impl Cache {
         let place = self.place(part, id);
         let Member { first, size, .. } = self.orbits.members[place];
         first..first + size
+    }
+
+    /// A permutation that maps a value to the first member of its orbit.
+    pub(super) fn leading_to_first(&mut self, part: Part, id: Id) -> Permutation {
+        let place = self.place(part, id);
+        self.group.inverse(self.orbits.members[place].from_first)
     }
 
     /// The order of an orbit's members depends on thread timing.

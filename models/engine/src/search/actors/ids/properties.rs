@@ -30,6 +30,9 @@ pub struct Properties {
     /// The state properties that must be evaluated on the whole state, because they do not declare
     /// which parts they read.
     pub unscoped: Mask,
+    /// A bit that no property has. If it is set, a step that panics has no effect, and violates
+    /// this bit. The search can then report a run to it, as for a step property.
+    pub panic: Mask,
 }
 
 pub struct Views {
@@ -122,7 +125,11 @@ impl Cache {
                     it.is_shown_by(&[], cache.model.history(image))
                 })
             });
-            *at(&mut self.views.histories, history).insert(witnessed)
+            for place in self.orbit(Part::History, history) {
+                let image = self.orbit_member(place);
+                *at(&mut self.views.histories, image) = Some(witnessed);
+            }
+            witnessed
         })
     }
 

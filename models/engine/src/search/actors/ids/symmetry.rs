@@ -9,6 +9,7 @@
 //!   Functions that read a whole state may be checked only on a [sample](COMPARISONS_MAX) of
 //!   states. `ObsoleteMessages::check` covers the predicate that declares messages obsolete.
 
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -17,7 +18,9 @@ use smallvec::SmallVec;
 use super::Cache;
 use super::group::{IDENTITY, Permutation, Swaps};
 use super::table::Id;
-use super::terms::{Input, Outcome, Part, locals};
+use super::terms::{Input, Outcome, Part, Record, locals};
+use crate::search::distinct::lock;
+use crate::search::panics::{panic_message, raise_if_own};
 use crate::search::short::sort_short;
 
 /// To check that a model is symmetric, the search compares states with their permuted copies. After
@@ -76,9 +79,15 @@ impl Cache {
     }
 
     fn evaluated_step(&mut self, (local, input): (Id, Input)) -> KnownStep {
-        let outcome = self.model.step(local, input);
-        let outcome = outcome.map(|it| Arc::new(self.evaluate_step(local, it)));
-        ((local, input), outcome)
+        let outcome = match catch_unwind(AssertUnwindSafe(|| self.model.step(local, input))) {
+            Ok(outcome) => outcome.map(|it| self.evaluate_step(local, it)),
+            Err(panic) if self.properties.panic == 0 => resume_unwind(panic),
+            Err(panic) => {
+                raise_if_own(&panic_message(&*panic));
+                Some(Outcome::without_effect(local, self.properties.panic))
+            }
+        };
+        ((local, input), outcome.map(Arc::new))
     }
 
     /// Checks that `by` maps the outcome of the step `own` to that of the step `image`.
@@ -96,6 +105,10 @@ impl Cache {
     pub(super) fn compared_steps(&mut self, local: Id, input: Input) -> SmallVec<KnownStep, 6> {
         let mut all = SmallVec::<KnownStep, 6>::new();
         all.push(self.evaluated_step((local, input)));
+        // Each image would print the same panic again.
+        if (all[0].1.as_ref()).is_some_and(|it| it.violated & self.properties.panic != 0) {
+            return all;
+        }
         let fixed_by = self.fixing_step(local, input);
         let mut swaps = SmallVec::<Permutation, 8>::new();
         (self.group).extend_with_renamed(&mut swaps, fixed_by, IDENTITY);
@@ -110,6 +123,71 @@ impl Cache {
             all.push(image);
         }
         all
+    }
+
+    fn refute_history(&self) {
+        (self.group).refute(|| "the history differs from its image".to_owned());
+    }
+
+    fn record_image(&mut self, record: Record, by: Permutation) -> Record {
+        let envelope = self.image(Part::Envelope, record.envelope, by);
+        Record { envelope, ..record }
+    }
+
+    /// Checks that each image of `record` turns that of `history` into that of `next`.
+    ///
+    /// Remembering every checked image would need more time than checking it. So only those are
+    /// remembered whose history is the first of its orbit.
+    pub(super) fn compare_records(&mut self, history: Id, record: Record, next: Id) {
+        let to_first = self.leading_to_first(Part::History, history);
+        let first = self.image(Part::History, history, to_first);
+        let key = (first, self.record_image(record, to_first));
+        if lock(&self.compared_records).contains(&key) {
+            return;
+        }
+        let fixed_by = self.fixing(Part::History, history)
+            & self.fixing(Part::Envelope, record.envelope)
+            & self.fixing(Part::History, next);
+        let mut keys = SmallVec::<_, 8>::from([key]);
+        for &by in &self.permutations(fixed_by)[1..] {
+            let [before, after] = [history, next].map(|it| self.image(Part::History, it, by));
+            let image = self.record_image(record, by);
+            if !self.model.records_lead_to(before, [image], after) {
+                self.refute_history();
+            }
+            if before == first {
+                keys.push((first, image));
+            }
+        }
+        lock(&self.compared_records).extend(keys);
+    }
+
+    /// Checks that each image of a step, which sends `sent`, turns that of `history` into that of
+    /// `next`. The two can differ if interchangeable actors send their messages in different orders.
+    pub(super) fn compare_orders_of_records(
+        &mut self,
+        history: Id,
+        (local, input): (Id, Input),
+        sent: &[Id],
+        next: Id,
+    ) {
+        let mut fixed_by = self.fixing_step(local, input);
+        fixed_by &= self.fixing(Part::History, history) & self.fixing(Part::History, next);
+        for &by in &self.permutations(fixed_by)[1..] {
+            let local = self.image(Part::Local, local, by);
+            let input = self.input_image(input, by);
+            let theirs = self.step(local, input);
+            let theirs = theirs.as_ref().map_or(&[][..], |it| &it.sent);
+            // In the same order, `compare_records` has checked each record.
+            let images = sent.iter().map(|it| self.image(Part::Envelope, *it, by));
+            if images.eq(theirs.iter().copied()) {
+                continue;
+            }
+            let [before, after] = [history, next].map(|it| self.image(Part::History, it, by));
+            if !(self.model).records_lead_to(before, Record::all(input, theirs), after) {
+                self.refute_history();
+            }
+        }
     }
 
     pub fn is_postponed(&mut self, input: Input) -> bool {

@@ -56,6 +56,19 @@ pub struct Outcome {
     pub violated: Mask,
 }
 
+impl Outcome {
+    pub fn without_effect(local: Id, violated: Mask) -> Self {
+        Self {
+            local,
+            sent: SmallVec::new(),
+            set: SmallVec::new(),
+            changes_state: false,
+            is_within_bound: true,
+            violated,
+        }
+    }
+}
+
 /// A history update: one call of Stateright's `record_msg_in` or `record_msg_out`.
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
 pub struct Record {

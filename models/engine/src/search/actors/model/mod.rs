@@ -113,6 +113,9 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     /// the clock starts, and a tolerated actor may crash at any later moment.
     #[doc(hidden)]
     pub is_timed_from_start: bool,
+    /// Whether the user has given up the faults that runs lack if they are timed from their start.
+    #[doc(hidden)]
+    pub assumes_no_transient_faults: bool,
     #[doc(hidden)]
     pub host: Option<NewHost<A>>,
     #[doc(hidden)]
@@ -287,6 +290,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             extends_history: false,
             stabilises: false,
             is_timed_from_start: false,
+            assumes_no_transient_faults: false,
             host: None,
             wrapper: None,
             starter: None,
@@ -379,11 +383,23 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         steps.any(|next| !Model::within_boundary(&*self.model, &next))
     }
 
-    /// Whether the model allows crashes, although no run has any.
+    /// The faults that the model allows and the user has not given up, although no run has them.
     #[doc(hidden)]
-    pub fn has_unused_crashes(&self) -> bool {
-        let mut tolerated = self.liveness.iter().flat_map(|it| &it.down);
-        self.is_timed_from_start && self.model.max_crashes > 0 && tolerated.all(Vec::is_empty)
+    pub fn omitted_faults(&self) -> Vec<&'static str> {
+        let mut faults = Vec::new();
+        if !self.is_timed_from_start || self.assumes_no_transient_faults {
+            return faults;
+        }
+        if self.is_lossy() {
+            faults.push("lost messages");
+        }
+        if matches!(self.model.init_network, Network::UnorderedDuplicating(..)) {
+            faults.push("duplicated messages");
+        }
+        if self.model.max_crashes > 0 {
+            faults.push("restarts");
+        }
+        faults
     }
 
     /// The assumption about disks, unless no actor ever restarts.

@@ -64,6 +64,7 @@ impl Results {
         Searched {
             end,
             findings: self.findings.clone(),
+            panic: None,
             progress: Progress {
                 elapsed: monitor.elapsed(),
                 ..self.progress

@@ -110,6 +110,9 @@ pub struct Configurations {
     envelopes: u32,
     /// The "P leads to Q" properties in which P became false again before Q held.
     pub dropped: Mask,
+    /// `Properties::panic`, if a step that panics ends the search.
+    pub ending_panic: Mask,
+    pub has_panicked: bool,
 }
 
 impl Configurations {
@@ -135,6 +138,8 @@ impl Configurations {
             routes: Vec::new(),
             envelopes: 0,
             dropped: 0,
+            ending_panic: 0,
+            has_panicked: false,
         }
     }
 
@@ -383,6 +388,7 @@ impl Configurations {
             }
         }
         let (outcome, actors) = (self.cache.step(local, input)?, (self.width - LOCALS) as u32);
+        self.has_panicked |= outcome.violated & self.cache.properties.panic != 0;
         // The search drops a message in flight if it expects the receiver to ignore that message
         // forever. Record this step, so that `ObsoleteMessages::check` can verify that the actor
         // still ignores such messages afterwards. Timeouts need no check, because they fire only

@@ -120,14 +120,20 @@ impl Search {
         }
     }
 
+    fn run_to_panic(&self) -> Option<(Origin, Stabilised)> {
+        match &self.timers {
+            Timers::Timed(timed) => timed.run_to_panic(&self.configurations),
+            Timers::InTurns(_) => None,
+        }
+    }
+
     fn witnessed(&self, plan: &Plan) -> Mask {
-        mask(
-            plan.methods
-                .iter()
-                .copied()
-                .enumerate()
-                .positions(|it| self.witness(it).is_some()),
-        )
+        let properties = plan.methods.iter().copied().enumerate();
+        let witnessed = mask(properties.positions(|it| self.witness(it).is_some()));
+        match self.run_to_panic() {
+            Some(_) => witnessed | plan.properties.panic,
+            None => witnessed,
+        }
     }
 
     fn worst(&self, method: Method) -> Option<i64> {
@@ -164,6 +170,7 @@ impl Searches {
                 });
                 let mut configurations = Configurations::new(cache, all.clone(), safety);
                 configurations.crashes_later = plan.crashes_later.then_some(plan.leads_to);
+                configurations.ending_panic = plan.ending & plan.properties.panic;
                 configurations.obsolete = plan.forgets_in_exchanges.then(Default::default);
                 searches.push(Search {
                     configurations,
@@ -281,6 +288,16 @@ impl Searches {
     /// The properties for which a violating run has been found.
     pub fn witnessed(&self, plan: &Plan) -> Mask {
         self.0.iter().fold(0, |all, it| all | it.witnessed(plan))
+    }
+
+    pub fn has_panicked(&self) -> bool {
+        self.0.iter().any(|it| it.configurations.has_panicked)
+    }
+
+    /// The run that ends in a panic and that stabilises first, if there is one.
+    pub fn run_to_panic(&self) -> Option<(Origin, Stabilised)> {
+        let runs = self.0.iter().filter_map(Search::run_to_panic);
+        runs.min_by_key(|(origin, _)| *origin)
     }
 
     pub fn check_obsolete(&mut self) -> Result<(), super::Declined> {

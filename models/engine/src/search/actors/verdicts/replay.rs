@@ -1,15 +1,18 @@
 //! Converts the event sequences that searches return into runs of the model.
 
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
 use stateright::Model;
 use stateright::actor::{ActorModelAction, Envelope};
 
 use super::findings::{Script, Stabilised, TimedEvent};
-use crate::properties::Run;
+use crate::properties::{Panic, Run};
 use crate::search::actors::erased::{Action, State, Synchrony};
 use crate::search::actors::ids::IdModel;
 use crate::search::actors::model::span::Ticks;
 use crate::search::actors::model::{PhasedAction, waits};
 use crate::search::erased::Key;
+use crate::search::panics::{panic_message, probed};
 use crate::search::short::sort_short;
 
 /// Appends `action`, which must be enabled.
@@ -192,4 +195,39 @@ pub fn run_of(ids @ IdModel { model, .. }: &IdModel, script: &Script) -> Option<
     };
     stabilise(model, &mut run, &stable.down, stable.client)?;
     continued(ids, run, stable)
+}
+
+/// Replays `script` until the model panics. Returns `None` if it does not.
+pub fn panic_of(
+    ids @ IdModel { model, .. }: &IdModel,
+    script: &Script,
+) -> Option<Panic<Synchrony>> {
+    let mut run = Run::of(model.init_states().pop()?);
+    let prefix: Vec<TimedEvent> = script.prefix.iter().map(|event| (None, *event)).collect();
+    let replay = || {
+        follow(ids, &mut run, &prefix)?;
+        let stable = script.stable.as_ref()?;
+        stabilise(model, &mut run, &stable.down, stable.client)?;
+        follow(ids, &mut run, &stable.steps)
+    };
+    let panic = catch_unwind(AssertUnwindSafe(replay)).err()?;
+    let last = match &script.stable {
+        Some(stable) => stable.steps.last()?.1,
+        None => *script.prefix.last()?,
+    };
+    // Other enabled actions may panic too, so try only those of the script's last event.
+    let (own, mut offered) = (ids.actions(last), Vec::new());
+    probed(|| {
+        model.actions(run.last(), &mut offered);
+        true
+    });
+    let action = offered.into_iter().find(|offer| match offer {
+        PhasedAction::Actors(action) | PhasedAction::Timed { action, .. } => own.contains(action),
+        _ => false,
+    });
+    Some(Panic {
+        message: panic_message(&*panic),
+        run: Some(run),
+        action,
+    })
 }

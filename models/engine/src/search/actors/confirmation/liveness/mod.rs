@@ -15,7 +15,7 @@
 use std::time::Duration;
 
 use super::search::BreadthFirst;
-use crate::properties::{Answer, End, Parts, Run, Verdict};
+use crate::properties::{Answer, End, Parts, Progress, Run, Verdict};
 use crate::search::Settings;
 use crate::search::actors::erased::{Scopes, Synchrony};
 use crate::search::actors::verdicts::conclusions::{Conclusions, Facts, Reduced};
@@ -86,8 +86,8 @@ struct Confirmation<'a> {
     starts: Starts,
     settings: &'a Settings<'a>,
     breadth_first: &'a BreadthFirst<'a>,
-    /// Set if a search of Stateright has reached a limit.
-    limit: Option<End>,
+    /// The limit that a search of Stateright has reached first, with that search's counts.
+    limit: Option<(End, Progress)>,
 }
 
 /// Decides the liveness properties in `parts` with our engine, and tests each verdict with
@@ -129,7 +129,11 @@ pub fn confirm(
             confirmation.judge(index, verdict, has_endless_exchange);
         }
     }
-    exploration.end = confirmation.limit.unwrap_or(exploration.end);
+    if let Some(limit) = confirmation.limit
+        && !matches!(exploration.end, End::Time | End::Memory | End::Panicked)
+    {
+        (exploration.end, exploration.progress) = limit;
+    }
     let facts = confirmation.conclusions.facts;
     Ok(Reduced { exploration, facts })
 }
@@ -181,7 +185,7 @@ impl Confirmation<'_> {
         verdict: &mut Verdict<Synchrony>,
     ) -> (Agreement, usize) {
         if self.starts.end != End::Exhausted {
-            return (self.stopped(self.starts.end), 0);
+            return (self.stopped(self.starts.end, self.starts.progress), 0);
         }
         let search = StableSearch {
             declared: self.conclusions.parts.0,
@@ -195,7 +199,7 @@ impl Confirmation<'_> {
             Claim::Misses(deadline) => Some(deadline),
         });
         let agreement = match (tested.wait, claim, &self.starts.gap) {
-            (Wait::Unknown(end), ..) => self.stopped(end),
+            (Wait::Unknown(end), ..) => self.stopped(end, tested.progress),
             (Wait::Longer(None), ..) => Agreement::NotReplayed,
             (Wait::Longer(Some(run)), ..) => {
                 let is_violation = self.adopt(verdict, *run);
@@ -212,11 +216,11 @@ impl Confirmation<'_> {
                 Agreement::Shorter(time.unwrap_or_default())
             }
         };
-        (agreement, tested.states)
+        (agreement, tested.progress.unique)
     }
 
-    fn stopped(&mut self, end: End) -> Agreement {
-        self.limit = Some(end);
+    fn stopped(&mut self, end: End, progress: Progress) -> Agreement {
+        self.limit.get_or_insert((end, progress));
         Agreement::NotConfirmed(STOPPED.to_owned())
     }
 

@@ -9,7 +9,7 @@ use itertools::Itertools;
 use super::model::{Stable, StableModel};
 use super::runs::LateRun;
 use super::starts::Starts;
-use crate::properties::{Condition, End, Property, Run};
+use crate::properties::{Condition, End, Progress, Property, Run};
 use crate::search::Settings;
 use crate::search::actors::confirmation::search::{BreadthFirst, path_for, remaining};
 use crate::search::actors::erased::Synchrony;
@@ -40,7 +40,7 @@ pub enum Wait {
 
 pub struct Tested {
     pub wait: Wait,
-    pub states: usize,
+    pub progress: Progress,
 }
 
 fn greatest_common_divisor(mut one: Duration, mut other: Duration) -> Duration {
@@ -104,7 +104,7 @@ impl StableSearch<'_> {
         };
         Tested {
             wait,
-            states: found.progress.unique,
+            progress: found.progress,
         }
     }
 

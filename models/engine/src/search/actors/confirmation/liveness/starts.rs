@@ -6,7 +6,7 @@ use stateright::actor::{ActorModelAction, Id};
 
 use super::model::is_waiting;
 use super::ranges::remembering_ranges;
-use crate::properties::{Condition, End, Property, Run};
+use crate::properties::{Condition, End, Progress, Property, Run};
 use crate::search::Settings;
 use crate::search::actors::Declined;
 use crate::search::actors::confirmation::model::Observer;
@@ -24,6 +24,7 @@ pub struct Starts {
     model: Synchrony,
     pub tuples: Vec<Numbered<Tuple>>,
     pub end: End,
+    pub progress: Progress,
     /// Why a run may stabilise in a way that no tuple stands for, if the search has found a reason.
     pub gap: Option<String>,
 }
@@ -83,10 +84,11 @@ impl Starts {
             }
         });
         let search = Search::new(&model, settings, Some(observer));
-        let end = search.run(&[], breadth_first)?.end;
+        let found = search.run(&[], breadth_first)?;
         Ok(Self {
             tuples: search.reduced.take_tuples(),
-            end,
+            end: found.end,
+            progress: found.progress,
             gap: gap.get().cloned(),
             model,
         })

@@ -332,7 +332,7 @@ impl Exchanges {
             let configuration = all.intern(encoded);
             encoded[width + WATCH] = self.watched(all, configuration, watch).pack();
         }
-        (links, step.violated & all.open())
+        (links, step.violated & (all.open() | all.ending_panic))
     }
 
     fn path(&self) -> Vec<TimedEvent> {

@@ -27,7 +27,7 @@
 //! every state, including those between timeouts.
 
 use super::Context;
-use super::configurations::Configuration;
+use super::configurations::{Configuration, Configurations};
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::plan::{Goal, Kind};
 use crate::search::actors::verdicts::findings::{
@@ -93,16 +93,13 @@ pub struct Timed {
 }
 
 fn script(
-    context: &Context<'_>,
+    all: &Configurations,
     goal: &Goal,
     (steps, cycle): Steps,
     start: &Start,
 ) -> (Origin, Stabilised) {
     let stabilised = Stabilised {
-        down: context
-            .configurations
-            .down(context.configurations.encoded(start.configuration))
-            .to_vec(),
+        down: all.down(all.encoded(start.configuration)).to_vec(),
         client: goal.client.as_ref().map(|_| goal.property),
         steps,
         cycle,
@@ -248,6 +245,13 @@ impl Timed {
             })
     }
 
+    /// Returns the run that ends in a panic, if the search has found one.
+    pub fn run_to_panic(&self, all: &Configurations) -> Option<(Origin, Stabilised)> {
+        let mut violations = self.violations.iter();
+        let (_, goal, steps, start) = violations.find(|it| it.0 & all.ending_panic != 0)?;
+        Some(script(all, goal, steps.clone(), start))
+    }
+
     /// Discards the violations and errors that were found from a start state that satisfies
     /// `is_it`. The search must not be resumed afterwards.
     pub fn forget(&mut self, is_it: impl Fn(Origin) -> bool) {
@@ -280,7 +284,7 @@ impl Timed {
             return Finding::Absent(None);
         }
         if let Some((goal, steps, start)) = self.witness(property) {
-            return Finding::Witness(script(context, goal, steps.clone(), start));
+            return Finding::Witness(script(context.configurations, goal, steps.clone(), start));
         }
         let is_own = |it: &&mut Property| match it.graph.goal.kind {
             Kind::DeliveriesEnd => !matches!(method, Method::Liveness(_)) && it.ending.is_some(),
@@ -298,7 +302,7 @@ impl Timed {
                     (_, Method::Liveness(_)) => GROWS_WITHOUT_DEADLINE,
                     _ => GROWS_SAFELY,
                 };
-                let run = script(context, goal, steps.clone(), start);
+                let run = script(context.configurations, goal, steps.clone(), start);
                 return Finding::Open(why.to_owned(), Some(run));
             }
             (Some((Ending::Violated(_) | Ending::NotReplayable, _)), _) => {
@@ -323,7 +327,7 @@ impl Timed {
                     liveness::worst_run,
                 ) {
                     Ok(steps) => {
-                        let run = script(context, &graph.goal, steps, start);
+                        let run = script(context.configurations, &graph.goal, steps, start);
                         Some(Within::Ticks(Some(*time as u64), Some(run)))
                     }
                     Err(Ending::Limit | Ending::TooLong) => {
