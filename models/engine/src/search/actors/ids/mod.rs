@@ -14,11 +14,14 @@ use super::model::Mark;
 use crate::search::distinct::lock;
 use crate::search::synchronous::Mask;
 
+mod canonical;
+mod classes;
 pub mod group;
 mod id_model;
 pub mod lists;
 pub mod network;
 pub mod obsolete;
+mod orbits;
 pub mod parts;
 mod properties;
 pub mod sets;
@@ -27,13 +30,14 @@ pub mod table;
 mod terms;
 pub mod typed;
 
-use group::{Group, IDENTITY};
+pub use canonical::Canonical;
+use group::Group;
 pub use id_model::IdModel;
+use orbits::Orbits;
 pub use properties::Properties;
 use properties::Views;
 use sets::Sets;
-use symmetry::Orbits;
-pub use symmetry::Permutations;
+use symmetry::Comparisons;
 use table::Id;
 pub use terms::{Event, Goals, Input, Outcome, Part, Record, Tuple, locals};
 
@@ -62,7 +66,13 @@ pub struct Cache {
     /// The cached results of `Self::step`. All threads share them.
     steps: Arc<Mutex<Steps>>,
     records: HashMap<(Id, Record), Id>,
+    /// Stands for the arguments of `Self::recorded` whose images are checked. All threads share it.
+    compared_records: Arc<Mutex<HashSet<(Id, Record)>>>,
     orbits: Orbits,
+    comparisons: Comparisons,
+    /// The timeouts that `Self::note` has already recorded, each with what happened to it, such as
+    /// taken or postponed.
+    noted: HashSet<(Mark, Input)>,
     views: Views,
     sets: Sets,
 }
@@ -75,8 +85,11 @@ impl Cache {
             views: Views::new(&properties, Mask::MAX),
             properties: Arc::new(properties),
             steps: Arc::default(),
+            compared_records: Arc::default(),
             records: HashMap::default(),
             orbits: Orbits::default(),
+            comparisons: Comparisons::default(),
+            noted: HashSet::default(),
             sets: Sets::new(None),
         }
     }
@@ -89,8 +102,11 @@ impl Cache {
             group: Arc::clone(&self.group),
             properties: Arc::clone(&self.properties),
             steps: Arc::clone(&self.steps),
+            compared_records: Arc::clone(&self.compared_records),
             records: HashMap::default(),
             orbits: self.orbits.fork(),
+            comparisons: Comparisons::default(),
+            noted: HashSet::default(),
             sets: Sets::new(Some(&self.sets)),
             views: Views::new(&self.properties, wanted),
         }
@@ -124,12 +140,8 @@ impl Cache {
             return *known;
         }
         let next = self.model.recorded(history, record);
-        for by in self.group.others() {
-            let [before, after] = [history, next].map(|it| self.image(Part::History, it, by));
-            let envelope = self.image(Part::Envelope, record.envelope, by);
-            if self.model.recorded(before, Record { envelope, ..record }) != after {
-                self.refute_history();
-            }
+        if self.group.order() > 1 {
+            self.compare_records(history, record, next);
         }
         self.records.insert((history, record), next);
         next
@@ -144,30 +156,10 @@ impl Cache {
             has_changed |= after != before;
             after
         });
-        // Check symmetry by repeating the step with permuted actor ids. The resulting history must
-        // equal `next` under the same permutation. The two can differ if interchangeable actors
-        // send their messages in different orders.
-        for by in self
-            .group
-            .others()
-            .filter(|_| has_changed && sent.len() > 1)
-        {
-            let [before, after] = [history, next].map(|it| self.image(Part::History, it, by));
-            let (local, input) = (
-                self.image(Part::Local, local, by),
-                self.input_image(input, by),
-            );
-            let theirs = self.step(local, input);
-            let records = theirs.iter().flat_map(|it| Record::all(input, &it.sent));
-            if records.fold(before, |it, record| self.recorded(it, record)) != after {
-                self.refute_history();
-            }
+        if has_changed && sent.len() > 1 {
+            self.compare_orders_of_records(history, (local, input), sent, next);
         }
         next
-    }
-
-    fn refute_history(&self) {
-        (self.group).refute(|| "the history differs from its image".to_owned());
     }
 
     /// Records whether a step was taken, disabled, postponed and so on, so that this can be
@@ -176,13 +168,13 @@ impl Cache {
         // A timer may contain an actor id, as in `Resend(1)`. With symmetry reduction, the search
         // may fire `Resend(1)` but never the symmetric `Resend(2)`. Both can fire in the model, so
         // record the timeout under every permutation of interchangeable actors.
-        let is_timeout = matches!(input, Input::Timeout(_));
-        if is_timeout && !self.orbits.noted.insert((mark, input)) {
-            return;
-        }
-        for by in self.group.all().filter(|by| is_timeout || *by == IDENTITY) {
-            let image = self.input_image(input, by);
-            self.model.note(mark, (actor, image));
+        let Input::Timeout(timeout) = input else {
+            return self.model.note(mark, (actor, input));
+        };
+        if self.noted.insert((mark, input)) {
+            for image in self.images(Part::Action, timeout) {
+                self.model.note(mark, (actor, Input::Timeout(image)));
+            }
         }
     }
 }

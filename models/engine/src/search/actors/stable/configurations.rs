@@ -9,12 +9,11 @@ use foldhash::HashMap;
 use itertools::Itertools;
 use smallvec::SmallVec;
 
-use crate::search::actors::ids::group::Permutation;
 use crate::search::actors::ids::lists::Lists;
 use crate::search::actors::ids::network::{HISTORY, LAST_DELIVERED, LOCALS, NONE};
 use crate::search::actors::ids::obsolete::ObsoleteMessages;
 use crate::search::actors::ids::table::Id;
-use crate::search::actors::ids::{Cache, Event, Goals, Input, Tuple, at, locals};
+use crate::search::actors::ids::{Cache, Canonical, Event, Goals, Input, Tuple, at, locals};
 use crate::search::actors::model::Mark;
 use crate::search::actors::model::span::Span;
 use crate::search::actors::plan::Down;
@@ -111,6 +110,9 @@ pub struct Configurations {
     envelopes: u32,
     /// The "P leads to Q" properties in which P became false again before Q held.
     pub dropped: Mask,
+    /// `Properties::panic`, if a step that panics ends the search.
+    pub ending_panic: Mask,
+    pub has_panicked: bool,
 }
 
 impl Configurations {
@@ -136,6 +138,8 @@ impl Configurations {
             routes: Vec::new(),
             envelopes: 0,
             dropped: 0,
+            ending_panic: 0,
+            has_panicked: false,
         }
     }
 
@@ -333,23 +337,25 @@ impl Configurations {
         self.intern(&encoded)
     }
 
-    /// Returns the state's canonical form under symmetry, and the permutations of the actors that
-    /// produce that form.
-    pub fn canonical(&mut self, of: Configuration) -> (Configuration, SmallVec<Permutation, 8>) {
-        let (encoded, mut least) = (self.all.get(of), self.cache.group.all().collect());
+    /// Returns the state's canonical form under symmetry, and how it results.
+    pub fn canonical(&mut self, of: Configuration) -> (Configuration, Canonical) {
+        let encoded = self.all.get(of);
         let own = &self.downs[encoded[DOWN] as usize].actors;
-        self.cache.keep_least(encoded, own, &mut least);
-        let (image, group) = (self.cache.tuple_image(encoded, least[0]), &self.cache.group);
+        let canonical = Canonical::of(&mut self.cache, encoded, own);
+        let (image, group) = (
+            self.cache.tuple_image(encoded, canonical.by),
+            &self.cache.group,
+        );
         let is_image = |it: &Down| {
             it.actors.len() == own.len()
                 && own
                     .iter()
-                    .all(|actor| it.actors.contains(&group.actor(*actor, least[0])))
+                    .all(|actor| it.actors.contains(&group.actor(*actor, canonical.by)))
         };
         let down = self.downs.iter().position(is_image);
         (
             self.of(down.expect("the sets are closed under the group"), &image),
-            least[..].into(),
+            canonical,
         )
     }
 
@@ -382,6 +388,7 @@ impl Configurations {
             }
         }
         let (outcome, actors) = (self.cache.step(local, input)?, (self.width - LOCALS) as u32);
+        self.has_panicked |= outcome.violated & self.cache.properties.panic != 0;
         // The search drops a message in flight if it expects the receiver to ignore that message
         // forever. Record this step, so that `ObsoleteMessages::check` can verify that the actor
         // still ignores such messages afterwards. Timeouts need no check, because they fire only
