@@ -200,7 +200,7 @@ fn switch(criterion: &mut Criterion) {
             states(MODEL.checker().threads(threads).spawn_bfs())
         });
         bench("quorate", &|| states(ours().spawn_bfs()));
-        bench("compare_all", &|| states(ours().compare_all().spawn_bfs()));
+        bench("trust_hash", &|| states(ours().trust_hash().spawn_bfs()));
     }
     group.finish();
 }

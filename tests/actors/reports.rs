@@ -129,3 +129,39 @@ fn a_report_needs_no_second_reading() {
         raft.assert_lacks(awkward);
     }
 }
+
+#[test]
+fn leader_completeness_has_a_tick_only_where_a_bug_can_violate_it() {
+    let size = "raft --servers 2 --commands 1 --lost-writes none";
+    for (flags, is_ticked) in [
+        ("--terms 1 --early-safety", false),
+        ("--terms 1 --engine stateright", false),
+        ("--terms 1", true),
+        ("--terms 2 --early-safety", true),
+    ] {
+        let text = exits_with(0, &format!("check {size} {flags}"));
+        assert_eq!(text.contains("Leader Completeness"), is_ticked, "{text}");
+        let (_, json) = crate::report(&format!("{size} {flags}"));
+        let mut properties = json["properties"].as_array().unwrap().iter();
+        let own = properties.find(|it| it["name"] == "Leader Completeness");
+        assert_eq!(own.unwrap()["holds"], true, "{flags}");
+    }
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn the_manual_has_the_worst_cases_that_the_checker_prints() {
+    let page = include_str!("../../docs/checking/actor-model.md");
+    let (_, table) = page.split_once("| `cargo actors check … ").unwrap();
+    let (common, table) = table.split_once('`').unwrap();
+    let rows = Vec::from_iter(table.lines().skip(2).take_while(|it| it.starts_with('|')));
+    assert!(rows.len() >= 6);
+    for row in rows {
+        let cells = Vec::from_iter(row.split('|').map(str::trim));
+        let size = cells[1].trim_matches('`');
+        let text = exits_with(0, &format!("check {size} {common} --lost-writes none"));
+        let times = text.split("within ").skip(1);
+        let times = times.filter_map(|it| Some(it.split_once(" of stabilisation")?.0));
+        assert_eq!(Vec::from_iter(times), cells[2..4], "{size}");
+    }
+}

@@ -426,6 +426,7 @@ fn an_assertion_fails_if_the_builder_selects_another_search() {
         .partial_synchrony()
         .with_durations()
         .timed_from_start()
+        .assume_no_transient_faults()
         .rounds(|_| 0, |own| *own);
     check.clone().assert_properties();
     let any = check.any_rounds(AnyRounds::with_period(1), |it| it);

@@ -16,7 +16,7 @@ use crate::scripted::{ANY, Do, On, Scripts, addressed, lossy, random, script};
 use crate::subsumption::{key, prefix};
 use crate::{panic_of, property, steps_to_violate};
 
-fn confirm(check: &dyn AnyModel, threads: usize) -> Report {
+pub fn confirm(check: &dyn AnyModel, threads: usize) -> Report {
     let settings = Settings {
         engine: Engine::Stateright,
         threads,

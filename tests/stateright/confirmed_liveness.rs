@@ -1,6 +1,7 @@
 //! Stateright's second opinion on liveness.
 
 use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use quorate_checker::check::AnyModel;
 use quorate_checker::report::{Outcome, Report, SAME_WORST_CASES};
@@ -61,6 +62,33 @@ fn one_call_confirms_the_worst_case_and_the_released_call_still_omits_liveness()
     property(&report, SAME_WORST_CASES).reason[0].assert_contains("worst case of 185 ms");
     let report = job().liveness(reaches(2)).assert_with_stateright();
     assert_eq!(report.unchecked, [GOAL]);
+}
+
+#[test]
+fn a_stopped_confirmation_has_the_counts_of_the_search_that_stopped() {
+    static STOP: AtomicBool = AtomicBool::new(false);
+    // Only Stateright's search after stabilisation sees the second state of the job.
+    let goal = Liveness::eventually_always(GOAL, |running: &Running<'_, Scripted>| {
+        STOP.fetch_or(is_in_stateright() && *running[0].1 == 1, Ordering::Relaxed);
+        *running[0].1 == 2
+    });
+    let worker = script(&[
+        (0, Start, &[SetFor(0, 1, 1)]),
+        (0, Timer(0), &[Become(1), SetFor(0, 1, 60_000)]),
+        (1, Timer(0), &[Become(2)]),
+    ]);
+    let check = timed(lossy([worker])).postpone("timers", |_| true);
+    let settings = Settings {
+        engine: Engine::Stateright,
+        confirms_liveness: true,
+        interrupt: Some(&STOP),
+        ..Settings::default()
+    };
+    let named = ("model", String::new(), serde_json::json!({}));
+    let report = check.liveness(goal).check_instance(named, &settings);
+    assert!(report.stopped.is_some());
+    // The search of safety has only the initial state.
+    assert!(report.states.unique > 1, "{}", report.states.unique);
 }
 
 #[test]

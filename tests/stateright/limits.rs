@@ -40,7 +40,11 @@ fn avoiding(model: Scripts, bad: u32) -> Check {
 
 fn timed(model: Scripts, goal: Liveness<Scripted>) -> Check {
     let check = quorate_checker::actors(model).partial_synchrony();
-    check.with_durations().timed_from_start().liveness(goal)
+    check
+        .with_durations()
+        .timed_from_start()
+        .assume_no_transient_faults()
+        .liveness(goal)
 }
 
 fn last_actor(holds: fn(u32) -> bool) -> Liveness<Scripted> {
@@ -205,6 +209,7 @@ fn a_long_exchange_without_a_timeout_is_followed_to_its_violation() {
             avoiding(ping_pong(), bad)
                 .with_durations()
                 .timed_from_start()
+                .assume_no_transient_faults()
         };
         let commands = [
             ("check", FAILED),
@@ -310,6 +315,7 @@ fn walks_pass_if_a_timer_is_out_of_reach_or_a_goal_is_never_false() {
             avoiding(deposed_after(60_000), 1)
                 .with_durations()
                 .timed_from_start()
+                .assume_no_transient_faults()
         };
         assert_statuses(check, &[("simulate --seeds 2 --steps 100", PASSED)]);
         let check = || timed(clock(Some(1)), last_actor(|_| true));
@@ -383,7 +389,10 @@ fn a_cycle_whose_history_repeats_only_after_many_laps_does_not_pass() {
                 .invariant("counts", |it| it.history(|history| history.len() == 2));
             let check = check.partial_synchrony().with_durations();
             let goal = last_actor(|own| own == 1);
-            check.timed_from_start().liveness(goal)
+            check
+                .timed_from_start()
+                .assume_no_transient_faults()
+                .liveness(goal)
         };
         assert_statuses(|| check(34), &[("check", FAILED)]);
     });

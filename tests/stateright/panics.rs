@@ -1,7 +1,16 @@
-//! A search tells the engine's own panics from the model's.
+//! A search tells the engine's own panics from the model's, and reports the model's with a run.
 
-use quorate_checker::{Condition, Liveness, Property, Settings, Walks, explore, simulate};
+use std::borrow::Cow;
+use std::time::Duration;
+
+use quorate::protocol::{Effects, Input, ProcessId, Protocol};
+use quorate_actors::ProtocolModel;
+use quorate_checker::report::Report;
+use quorate_checker::{
+    Condition, Liveness, ModelCheck, Property, Settings, Walks, actors, explore, simulate,
+};
 use quorate_test_support::{Text, output_of_test, with_captured_output};
+use stateright::actor::{Actor, ActorModel, Id, Out};
 
 use crate::durations::GOAL;
 use crate::panic_of;
@@ -62,4 +71,127 @@ fn the_note_on_a_fallback_blames_the_engine_for_its_panic() {
     let text = output_of_test("panics::a_panic_of_the_engine_in_every_fallback_ends_the_check");
     text.assert_contains(&format!("because {BLAME}"));
     assert!(!text.contains("the model panicked"), "{text}");
+}
+
+/// Counts its timeouts, and panics at the third.
+#[derive(Clone)]
+struct Fragile;
+
+impl Actor for Fragile {
+    type Msg = ();
+    type Timer = ();
+    type State = u8;
+    type Storage = ();
+    type Random = ();
+
+    fn on_start(&self, _: Id, _: &Option<()>, out: &mut Out<Self>) -> u8 {
+        out.set_timer((), Duration::from_millis(1)..Duration::from_millis(2));
+        0
+    }
+
+    fn on_timeout(&self, id: Id, count: &mut Cow<u8>, (): &(), out: &mut Out<Self>) {
+        assert!(**count < 2, "the third timeout");
+        *count.to_mut() += 1;
+        self.on_start(id, &None, out);
+    }
+}
+
+fn fragile() -> ModelCheck<ActorModel<Fragile>> {
+    actors(ActorModel::new((), ()).actors([Fragile, Fragile]))
+        .always("small", |all, ()| *all[0] < 3)
+}
+
+#[track_caller]
+fn assert_panics_with_reductions(report: &Report) {
+    assert!(report.tuples.is_some(), "the full search has run");
+    let panic = report.panic.as_ref().unwrap();
+    assert_eq!(panic.message, "the third timeout");
+    panic.action.as_ref().unwrap().assert_contains("fires");
+    assert!(report.properties.iter().all(|it| it.holds.is_none()));
+}
+
+#[test]
+fn a_panic_of_a_handler_is_a_verdict_of_the_search_with_reductions() {
+    with_captured_output(|| {
+        assert_panics_with_reductions(&fragile().check());
+        assert_panics_with_reductions(&fragile().partial_synchrony().merging().check());
+        let symmetric = fragile().skip(["small"]).always("any", |_, ()| true);
+        let report = symmetric.partial_synchrony().interchangeable(0..2).check();
+        assert_panics_with_reductions(&report);
+        report.symmetry.unwrap().assert_contains("2 permutations");
+    });
+}
+
+#[test]
+fn a_panic_after_stabilisation_is_a_verdict_of_the_search_with_reductions() {
+    with_captured_output(|| {
+        let check = fragile().partial_synchrony().postpone("timers", |()| true);
+        let check = check.liveness(Liveness::eventually_always(GOAL, |all| *all[0].1 > 0));
+        assert_panics_with_reductions(&check.clone().check());
+        assert_panics_with_reductions(&check.safety_only_before_stabilisation().check());
+    });
+}
+
+#[test]
+fn a_panic_after_stabilisation_is_found_if_timers_take_turns() {
+    with_captured_output(|| {
+        let check = fragile().partial_synchrony().postpone("timers", |()| true);
+        let check = check.liveness(Liveness::eventually_always(GOAL, |all| *all[0].1 > 0));
+        let check = check.timers_take_turns().safety_only_before_stabilisation();
+        assert_eq!(check.check().panic.unwrap().message, "the third timeout");
+    });
+}
+
+/// Keeps the last request, and takes itself to be inconsistent if that is odd.
+#[derive(Clone, Debug)]
+struct Even;
+
+impl Protocol for Even {
+    type State = u8;
+    type Message = ();
+    type Timer = ();
+    type Durable = ();
+    type Request = u8;
+    type Output = ();
+
+    fn processes(&self) -> usize {
+        1
+    }
+
+    fn name(&self, _: ProcessId) -> String {
+        "the process".to_owned()
+    }
+
+    fn initial(&self, _: ProcessId) -> u8 {
+        0
+    }
+
+    fn step(&self, _: ProcessId, state: &mut u8, input: Input<Self>, _: &mut dyn Effects<Self>) {
+        if let Input::Submit(number) = input {
+            *state = number;
+        }
+    }
+
+    fn timers(&self, _: &u8) -> Vec<()> {
+        Vec::new()
+    }
+
+    fn durable(&self, _: &u8) {}
+
+    fn assert_consistent(&self, state: &u8) {
+        assert!(state.is_multiple_of(2), "the state is odd");
+    }
+}
+
+#[test]
+fn the_checker_asserts_a_protocols_consistency_with_either_kind_of_disk() {
+    with_captured_output(|| {
+        for (number, panic) in [(2, None), (3, Some("the state is odd"))] {
+            let model = || ProtocolModel::new(Even).request(ProcessId(0), number);
+            for model in [model(), model().atomic_disks()] {
+                let report = model.check().always("any", |_, _| true).check();
+                assert_eq!(report.panic.as_ref().map(|it| it.message.as_str()), panic);
+            }
+        }
+    });
 }

@@ -204,11 +204,7 @@ fn many_states_with_one_hash_get_a_note_that_names_trust_hash() {
         .output()
         .unwrap();
     let notes = String::from_utf8(output.stderr).unwrap();
-    assert_eq!(
-        notes.matches("`ModelCheck::trust_hash`").count(),
-        1,
-        "{notes}"
-    );
+    assert_eq!(notes.matches("`trust_hash`").count(), 1, "{notes}");
     assert_eq!(
         ModelCheck::new(Toggle)
             .trust_hash()

@@ -5,7 +5,7 @@ use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use quorate_checker::ModelCheck;
+use quorate_checker::{ModelCheck, Settings, explore};
 use quorate_test_support::with_captured_output;
 use stateright::{Model, Property};
 
@@ -148,6 +148,14 @@ fn steps_back_to_every_state_of_a_long_run_take_no_quadratic_time() {
         assert!(steps <= edges + 1000 * 10, "{steps} steps");
         fastrand::Rng::with_seed(0).shuffle(&mut back);
     }
+}
+
+#[test]
+fn the_function_explore_tells_apart_late_states_with_equal_hashes() {
+    let mut graph = chain(20_002, []);
+    graph.hashes = 20_000;
+    let found = explore(&graph, &[], &[], &Settings::default());
+    assert_eq!(found.progress.unique, 20_002);
 }
 
 #[test]

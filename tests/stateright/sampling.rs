@@ -225,7 +225,10 @@ fn share_of_worst_case(seed: u64) -> Option<f64> {
     let mut settings = settings([0, 0], &[Beginning::Start, Beginning::Faults]);
     (settings.runs, settings.horizon) = (40, milliseconds(100));
     if seed.is_multiple_of(2) {
-        (check, settings.from) = (check.timed_from_start(), vec![Beginning::Start]);
+        (check, settings.from) = (
+            check.timed_from_start().assume_no_transient_faults(),
+            vec![Beginning::Start],
+        );
     }
     let check = check
         .liveness(liveness.tolerating(random.usize(..2), [2]))
@@ -272,7 +275,11 @@ fn a_model_that_is_timed_from_its_start_has_fresh_timers() {
         let check = ModelCheck::new(model)
             .always("order", |all, _| all[0] >= all[1])
             .sometimes("overtakes", |all, _| all[0] < all[1]);
-        let report = check.partial_synchrony().timed_from_start().check();
+        let report = check
+            .partial_synchrony()
+            .timed_from_start()
+            .assume_no_transient_faults()
+            .check();
         ["order", "overtakes", "own"].map(|it| property(&report, it).holds)
     };
     assert_eq!(
@@ -410,6 +417,7 @@ fn safety_is_sampled_without_the_client_too() {
     let check = check
         .partial_synchrony()
         .timed_from_start()
+        .assume_no_transient_faults()
         .liveness(served);
     assert!(from_start(&check, [1, 1]).observations[0].seed.is_some());
     from_start(&check.skip([GOAL]), [1, 1])
@@ -445,7 +453,8 @@ fn a_sample_names_the_expectations_and_quantiles_that_it_does_not_test() {
     let check = ModelCheck::new(relay().max_crashes(1))
         .property(fails)
         .partial_synchrony()
-        .timed_from_start();
+        .timed_from_start()
+        .assume_no_transient_faults();
     let goal = some_actor_finishes().quantile(99.5, milliseconds(20));
     let mut settings = settings([1, 600], &[]).with_percent(99.0);
     settings.property = vec![GOAL.to_owned()];

@@ -235,13 +235,17 @@ impl Model for Late {
 }
 
 #[test]
-fn collisions_beyond_the_first_states_start_an_exact_search() {
+fn even_one_late_collision_does_not_merge_two_states() {
     with_captured_output(|| {
         let states = |it: QuorateBuilder<Late>| counts(it.spawn_bfs())[0];
         assert_eq!(counts(Late(5001).checker().spawn_bfs())[0], 6001);
         assert_eq!(states(Late(5001).quorate().trust_hash()), 6001);
         assert_eq!(states(Late(5001).quorate()), 7001);
-        assert_eq!(states(Late(6000).quorate().compare_all()), 6002);
+        assert_eq!(states(Late(6000).quorate()), 6002);
+        assert_eq!(
+            states(Late(6000).quorate().trust_hash().compare_all()),
+            6002
+        );
     });
 }
 

@@ -256,16 +256,14 @@ impl Model for Gated {
 
 #[test]
 fn a_dropped_checker_stops_searching() {
-    for new in [Gated::quorate, |it: Gated| it.quorate().compare_all()] {
-        let model = Gated::new();
-        let mut checker = new(model.clone()).spawn_bfs();
-        let thread = checker.handles().remove(0);
-        model.gate.wait();
-        drop(checker);
-        model.gate.wait();
-        thread.join().unwrap();
-        assert_eq!(model.steps.load(Ordering::Relaxed), 1);
-    }
+    let model = Gated::new();
+    let mut checker = model.clone().quorate().spawn_bfs();
+    let thread = checker.handles().remove(0);
+    model.gate.wait();
+    drop(checker);
+    model.gate.wait();
+    thread.join().unwrap();
+    assert_eq!(model.steps.load(Ordering::Relaxed), 1);
 }
 
 #[test]

@@ -2,18 +2,20 @@
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use itertools::{Itertools, iproduct};
 use quorate_actors::mutants::Code;
 use quorate_actors::{paxos, raft, two_phase_commit};
 use quorate_checker::check::AnyModel;
-use quorate_checker::report::Report;
+use quorate_checker::report::{Report, SAME_STATES};
 use quorate_checker::{
     Liveness, ModelCheck, PartialSynchrony, Renaming, Running, Search, Settings, actors,
 };
 use quorate_test_support::Text;
 use stateright::actor::{Actor, ActorModel, Envelope, Id, LossyNetwork, Network, Out};
 
+use crate::confirmation::confirm;
 use crate::durations::{GOAL, milliseconds, report_of};
 use crate::scripted::{On, addressed};
 use crate::{panic_of, property};
@@ -419,6 +421,92 @@ fn random_models_have_the_same_results_with_and_without_symmetry() {
 #[ignore = "slow: .ci/nightly runs it"]
 fn many_random_models_have_the_same_results_with_and_without_symmetry() {
     compare_random(24..1000);
+}
+
+/// Compares a random model of `count` peers with the searches that know no symmetry. Returns whether
+/// it was small enough for that.
+fn agrees_with_brute_force(seed: u64, count: usize, states_max: usize) -> bool {
+    let case = format!("seed {seed} with {count} actors");
+    let rules = random_rules(&mut fastrand::Rng::with_seed(seed));
+    let check = with_properties(peers(count, rules).max_crashes(0)).stop_early(false);
+    let check = check.partial_synchrony().interchangeable(0..count);
+    let plain = check.clone().without_symmetry().state_limit(states_max);
+    let without = report_of(&plain, Search::Automatic);
+    if !without.exhausted || without.tuples < Some(2 << count) {
+        return false;
+    }
+    let with = report_of(&check, Search::Automatic);
+    assert_eq!(results(&with), results(&without), "{case}");
+    assert!(with.tuples < without.tuples, "{case}");
+    let full = report_of(&plain, Search::Full);
+    if full.exhausted {
+        assert_eq!(results(&with), results(&full), "{case}");
+    }
+    // Stateright's search must reach exactly the images of the canonical tuples.
+    let confirmed = confirm(&check, 1);
+    assert_eq!(
+        property(&confirmed, SAME_STATES).holds,
+        Some(true),
+        "{case}"
+    );
+    confirmed.symmetry.unwrap().assert_contains("permutations");
+
+    let timed = check.with_durations().postpone("timers", |()| true);
+    let timed = timed.ordered_links().liveness(all_act());
+    let timed = timed.safety_only_before_stabilisation();
+    let without = report_of(&timed.clone().without_symmetry(), Search::Automatic);
+    if property(&without, GOAL).holds.is_some() {
+        let with = report_of(&timed, Search::Automatic);
+        assert_eq!(results(&with), results(&without), "{case}");
+    }
+    true
+}
+
+fn compare_with_brute_force(models: usize, states_max: usize) {
+    for count in 2..=5 {
+        let agreeing = (0..2000).filter(|seed| agrees_with_brute_force(*seed, count, states_max));
+        assert_eq!(agreeing.take(models).count(), models, "{count} actors");
+    }
+}
+
+#[test]
+fn random_models_of_two_to_five_actors_agree_with_brute_force() {
+    compare_with_brute_force(3, 300);
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn many_random_models_of_two_to_five_actors_agree_with_brute_force() {
+    compare_with_brute_force(40, 3000);
+}
+
+#[test]
+fn eight_actors_are_permuted_with_about_one_call_for_each_image() {
+    static CALLS: AtomicUsize = AtomicUsize::new(0);
+    let rules = [
+        ((0, On::Start), vec![Do::Set(1, 1)]),
+        (
+            (0, On::Timer(0)),
+            vec![Do::Become(1), Do::Remember, Do::Send(0)],
+        ),
+    ];
+    let model = peers(8, rules.into()).max_crashes(0);
+    let model = model.record_msg_out(|_, history, it| {
+        CALLS.fetch_add(1, Ordering::Relaxed);
+        Some(history | &[it.src].into())
+    });
+    let check = actors(model).invariant("small", |it| it.history(|all| all.len() <= 8));
+    let report = check
+        .partial_synchrony()
+        .interchangeable(0..8)
+        .assert_properties();
+    report
+        .symmetry
+        .unwrap()
+        .assert_contains("40320 permutations");
+    assert_eq!(report.tuples, Some(9));
+    // Each of the 256 histories can record each of the 8 actors.
+    assert!(CALLS.load(Ordering::Relaxed) <= 256 * 8, "{CALLS:?}");
 }
 
 #[test]

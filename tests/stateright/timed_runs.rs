@@ -8,7 +8,7 @@ use quorate_checker::report::Outcome;
 use quorate_checker::{Condition, Liveness, ModelCheck, Property, Running, Search};
 use quorate_test_support::Text;
 use stateright::Model;
-use stateright::actor::{ActorModelAction, Envelope, Network};
+use stateright::actor::{ActorModelAction, Envelope, LossyNetwork, Network};
 
 use crate::declarations::heads;
 use crate::durations::{GOAL, milliseconds, report_of};
@@ -26,7 +26,11 @@ fn the_first_messages_keep_their_number_and_on_ordered_links_their_order() {
             (1, Message(second), &[Become(2)]),
         ]);
         let check = ModelCheck::new(lossy([actor])).always("below 2", |all, _| *all[0] < 2);
-        let check = check.partial_synchrony().timed_from_start().ordered_links();
+        let check = check
+            .partial_synchrony()
+            .timed_from_start()
+            .assume_no_transient_faults()
+            .ordered_links();
         [
             from_start(&check, [1, 9]).outcome(),
             check.check().outcome(),
@@ -37,6 +41,68 @@ fn the_first_messages_keep_their_number_and_on_ordered_links_their_order() {
         [[Outcome::NotAsExpected; 2]; 2]
     );
     assert_eq!(outcomes([1, 2]), [Outcome::AsExpected; 2]);
+}
+
+/// A server grants a lease for 30 ms, and extends it when its holder renews it every 10 ms. A second
+/// client asks for it every 25 ms. Both hold it after lost renewals, or after a restart of the server.
+fn lease(model: impl FnOnce(Scripts) -> Scripts) -> ModelCheck<Scripts> {
+    let server = script(&[
+        (0, Message(0), &[Become(1), Send(1, 2), SetFor(0, 30, 30)]),
+        (1, Message(0), &[SetFor(0, 30, 30)]),
+        (1, Timer(0), &[Become(0)]),
+        (0, Message(1), &[Become(2), Send(2, 2)]),
+    ]);
+    let client = |request, period| {
+        let again = SetFor(0, period, period);
+        script(&[
+            (0, Start, &[again]),
+            (ANY, Timer(0), &[Send(0, request), again]),
+            (0, Message(2), &[Become(1)]),
+        ])
+    };
+    let reliable = lossy([server, client(0, 10), client(1, 25)])
+        .lossy_network(LossyNetwork::No)
+        .init_network(Network::new_unordered_nonduplicating([]));
+    ModelCheck::new(model(reliable)).always("one holder", |all, _| *all[1] + *all[2] < 2)
+}
+
+#[test]
+fn a_timed_model_with_faults_is_undecided_until_the_user_gives_them_up() {
+    let faults: [(&str, fn(Scripts) -> Scripts); 3] = [
+        ("lost messages", |it| it.lossy_network(LossyNetwork::Yes)),
+        ("restarts", |it| it.max_crashes(1)),
+        ("duplicated messages", |it| {
+            it.init_network(Network::new_unordered_duplicating([]))
+        }),
+    ];
+    for (fault, add) in faults {
+        let check = lease(add).partial_synchrony().timed_from_start();
+        let report = check.clone().check();
+        assert_eq!(report.outcome(), Outcome::NotExhausted, "{fault}");
+        let allowed = format!("The model allows {fault},");
+        (report.properties[0].reason.concat())
+            .assert_contains_all(&[&allowed, "`ModelCheck::assume_no_transient_faults`"]);
+        check.assume_no_transient_faults().assert_properties();
+    }
+    let reliable = lease(|it| it).partial_synchrony().timed_from_start();
+    reliable.assert_properties();
+}
+
+#[test]
+fn a_run_decides_a_property_of_a_timed_model_with_faults() {
+    let check = lease(|it| it.max_crashes(1))
+        .always("nobody holds it", |all, _| *all[1] == 0)
+        .sometimes("the first client holds it", |all, _| *all[1] == 1)
+        .sometimes("the second client holds it", |all, _| *all[2] == 1);
+    let held = Liveness::eventually_always(GOAL, |all| *all[1].1 == 1);
+    let report = check
+        .partial_synchrony()
+        .timed_from_start()
+        .liveness(held)
+        .check();
+    let verdicts = report.properties.iter().map(|it| it.holds).collect_vec();
+    assert_eq!(verdicts, [None, Some(false), Some(true), None, None]);
+    assert!(report.worst_cases.is_empty());
 }
 
 #[test]
@@ -53,7 +119,9 @@ fn the_crash_of_its_holder_blocks_a_lock_unless_it_expires() {
             (0, Timer(1), &[Send(0, 1)]),
         ]);
         let is_freed = Liveness::leads_to(GOAL, |all| *all[0].1 == 1, |all| *all[0].1 == 0);
-        let check = timed(lossy([server, client]).max_crashes(1)).timed_from_start();
+        let check = timed(lossy([server, client]).max_crashes(1))
+            .timed_from_start()
+            .assume_no_transient_faults();
         check.liveness(is_freed.tolerating(1, [1]))
     };
     let sampled = |expiry| {
@@ -105,7 +173,11 @@ fn an_assertion_stops_at_the_first_violation_of_an_endless_model() {
     let check = ModelCheck::new(lossy([counter]))
         .always("small", |all, _| *all[0] < 2)
         .always("shallow", |all, _| *all[0] < 5_000);
-    let timed = check.clone().partial_synchrony().timed_from_start();
+    let timed = check
+        .clone()
+        .partial_synchrony()
+        .timed_from_start()
+        .assume_no_transient_faults();
     let message = panic_of(|| timed.assert_properties());
     message.assert_contains_all(&["small: violated", "first counterexample"]);
     assert!(!message.contains("shallow: violated"), "{message}");
@@ -185,6 +257,7 @@ fn without_delays_the_search_covers_every_sampled_state_and_every_wait() {
         let mut check = check
             .partial_synchrony()
             .timed_from_start()
+            .assume_no_transient_faults()
             .liveness(liveness);
         if seed % 2 == 0 {
             check = check.ordered_links();

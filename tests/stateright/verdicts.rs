@@ -283,6 +283,10 @@ fn a_violation_that_needs_300_heartbeats_of_drift_is_not_hidden_by_hulls() {
         (ANY, Timer(1), &[Become(0), slow]),
     ]);
     let check = actors(lossy([node])).always(GOAL, |all, _| *all[0] < 2);
-    let report = check.partial_synchrony().timed_from_start().check();
+    let report = check
+        .partial_synchrony()
+        .timed_from_start()
+        .assume_no_transient_faults()
+        .check();
     assert!(steps_to_violate(property(&report, GOAL)) > 590);
 }

@@ -248,7 +248,8 @@ fn a_walk_that_is_timed_from_its_start_goes_beyond_the_first_timeouts() {
             .invariant("early", |it| it.each_actor(|own| *own, |own, _| *own < 100))
             .partial_synchrony()
             .with_durations()
-            .timed_from_start();
+            .timed_from_start()
+            .assume_no_transient_faults();
         assert_eq!(
             check.main_with_args(["clock", "simulate"]),
             ExitCode::from(1)

@@ -7,7 +7,7 @@ use quorate_checker::{
     AnyRounds, Beginning, Fairness, Liveness, ModelCheck, PartialSynchrony, Quorate, Running,
     actors,
 };
-use quorate_test_support::{Text, output_of_test, with_captured_output};
+use quorate_test_support::{Text, checking_output, output_of_test, with_captured_output};
 use stateright::actor::{ActorModelAction, ActorModelState, Network};
 use stateright::{Checker, Expectation, HasDiscoveries, Model, Property};
 
@@ -444,13 +444,32 @@ fn symmetric_actors_may_list_their_random_options_in_different_orders() {
             (ANY, Random(1), &[Become(2)]),
         ])
     };
-    let report = actors(lossy([actor(0, 1), actor(1, 0)]))
+    let check = actors(lossy([actor(0, 1), actor(1, 0), actor(0, 1)]))
         .invariant("small", |it| it.each_actor(|own| *own, |own, _| *own <= 2))
         .partial_synchrony()
-        .interchangeable_by(0..2, |it| it)
-        .assert_properties();
-    let symmetry = report.symmetry.unwrap();
-    assert!(!symmetry.contains("not used"), "{symmetry}");
+        .interchangeable_by(0..3, |it| it);
+    for report in [
+        check.clone().assert_properties(),
+        check.assert_with_stateright(),
+    ] {
+        let symmetry = report.symmetry.unwrap();
+        assert!(!symmetry.contains("not used"), "{symmetry}");
+    }
+}
+
+#[test]
+fn a_vacuous_goal_without_a_trigger_is_not_blamed_on_its_trigger() {
+    checking_output(
+        || {
+            let check = counter(3, true, false);
+            let check = check.liveness(Liveness::eventually_always("idle", |_| true));
+            assert_ne!(check.main_with_args(["counter"]), ExitCode::SUCCESS);
+        },
+        |text| {
+            text.assert_contains_all(&["idle (vacuous)", "no run waits for its goal"]);
+            text.assert_lacks("trigger");
+        },
+    );
 }
 
 /// Runs each command line in turn. [`the_command_line_says_what_it_has_done`] reads the output.

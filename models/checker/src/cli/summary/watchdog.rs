@@ -171,3 +171,37 @@ impl Watchdog {
         self.watched.lock().expect("no thread has panicked")
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Begins the first of `checks`, and says whether it is set aside once it has taken `seconds`.
+    fn is_set_aside(checks: usize, restarts: usize, seconds: u64) -> bool {
+        let mut row = Row::of(&["check"]);
+        row.seconds = Some(10.0);
+        let watchdog = Watchdog::new(Pace::new(&vec![row.clone(); checks], 1), checks);
+        for _ in 0..restarts {
+            watchdog.take_set_aside();
+        }
+        let stop = watchdog.begin(&row);
+        watchdog.watched().running[0].begun -= Duration::from_secs(seconds);
+        watchdog.look();
+        let is_set_aside = watchdog.watched().running[0].is_set_aside;
+        assert_eq!(stop.load(Ordering::Relaxed), is_set_aside);
+        is_set_aside
+    }
+
+    #[test]
+    fn a_check_that_overruns_its_usual_time_is_set_aside_while_another_waits() {
+        assert!(is_set_aside(2, 0, 30));
+        assert!(!is_set_aside(2, 0, 1));
+        assert!(!is_set_aside(1, 0, 30));
+    }
+
+    #[test]
+    fn a_check_that_starts_again_gets_more_time() {
+        assert!(!is_set_aside(2, 1, 30));
+        assert!(is_set_aside(2, 1, 90));
+    }
+}
