@@ -2,6 +2,7 @@
 
 use std::fmt::{self, Debug};
 use std::process::ExitCode;
+use std::sync::Arc;
 
 use quorate_checker::report::{Outcome, RunReport};
 use quorate_checker::sequence::{Beat, Sequence, TurningPoint};
@@ -9,7 +10,8 @@ use quorate_checker::shown::Colours;
 use quorate_checker::{Checkable, Condition, ModelCheck, Property};
 use quorate_test_support::Text;
 use stateright::Expectation::Eventually;
-use stateright::actor::{ActorModel, LossyNetwork, Network};
+use stateright::Model;
+use stateright::actor::{ActorModel, ActorModelState, LossyNetwork, Network};
 
 use crate::actors::*;
 use crate::scripted::addressed;
@@ -98,6 +100,25 @@ fn a_state_has_a_line_for_each_actor_and_each_link() {
         shown
             .svg
             .assert_contains_all(&["Ack ⇢ client", ">crashes<"]);
+    }
+}
+
+#[test]
+fn a_counterexample_has_the_memory_of_a_crashed_actor_if_the_property_can_read_it() {
+    let model = upload(ORDERED, false).max_crashes(1);
+    let initial = Arc::clone(&model.init_states()[0].actor_states[1]);
+    let own = Arc::clone(&initial);
+    let invariant = Condition::always(move |_, it: &ActorModelState<Peer>| {
+        !it.crashed[1] || it.actor_states[1] == own
+    });
+    let report = ModelCheck::new(model)
+        .property(Property::holds("invariant", invariant))
+        .every_change("step", move |_, new| *new != *initial)
+        .check();
+    let memory = "The property sees the state that server had before its crash: 7.";
+    for name in ["invariant", "step"] {
+        let reason = &property(&report, name).reason;
+        assert_eq!(reason.last().map(String::as_str), Some(memory), "{name}");
     }
 }
 

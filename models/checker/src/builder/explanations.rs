@@ -155,7 +155,7 @@ impl Explanation<'_> {
                 let describer = Describer {
                     check: self.check,
                     run_descriptions: &self.choices.run_descriptions,
-                    actor_names: view.names(),
+                    view: &view,
                 };
                 it.reason.extend(describer.describe(it.name, run));
             }

@@ -11,11 +11,11 @@ use stateright::actor::{ActorModel, Id};
 
 use super::ModelCheck;
 use super::choices::RunDescription;
-use crate::properties::Run;
+use crate::properties::{DETERMINISTIC, NO_DEADLOCK, Run, SYMMETRIC};
 use crate::reports::actors::ActorView;
 use crate::reports::shown::Fact;
 use crate::search::actors::erased::{Split, State};
-use crate::search::actors::{CheckableActor, Running};
+use crate::search::actors::{CheckableActor, Clause, Running};
 use crate::search::erased::{ErasedModel, ErasedState};
 
 /// These methods take effect once the check has called `partial_synchrony` or `guarded`. They are public for
@@ -78,18 +78,18 @@ fn revealed<T: 'static>(value: &dyn Any) -> &T {
 pub struct Describer<'a> {
     pub check: &'a Check,
     pub run_descriptions: &'a [(&'static str, RunDescription)],
-    pub actor_names: &'a [String],
+    pub view: &'a ActorView<ErasedModel>,
 }
 
 impl Describer<'_> {
-    /// Says how `run` violates the property `name`: the user's descriptions, the false conditions
-    /// and the history.
+    /// Says how `run` violates the property `name`: the user's descriptions, the false conditions,
+    /// the history, and the memory of the crashed actors.
     pub fn describe(&self, name: &str, run: &Run<ErasedModel>) -> Vec<String> {
         let last_states = run.states().skip(run.cycle.unwrap_or(run.steps.len()));
         let last_first = last_states.collect_vec().into_iter().rev();
         let mut described = last_first.map(|state| self.check.describe_violation(name, state));
         let mut lines = described.find(|it| !it.is_empty()).unwrap_or_default();
-        lines.extend(self.check.blame(name, run.last(), self.actor_names));
+        lines.extend(self.check.blame(name, run.last(), self.view.names()));
         if run.last().as_any().is::<State>() || self.check.guarded.is_some() {
             let states = run.states().filter_map(|state| self.check.split(state));
             let states = states.collect_vec();
@@ -97,7 +97,31 @@ impl Describer<'_> {
                 lines.extend(describe(&states));
             }
         }
+        if let Some(state) = self.state_read_by(name, run) {
+            lines.extend(self.view.describe_crashed(&self.check.claimed.model, state));
+        }
         lines
+    }
+
+    /// The state in which the safety property `name` may have read the memory of a crashed actor.
+    fn state_read_by<'r>(&self, name: &str, run: &'r Run<ErasedModel>) -> Option<&'r ErasedState> {
+        let check = self.check;
+        let clauses = check.scopes.clauses.iter().filter(|it| it.0 == name);
+        let clauses = clauses.map(|(_, clause)| clause).collect_vec();
+        let reads_only_history =
+            !clauses.is_empty() && clauses.iter().all(|it| matches!(it, Clause::History(_)));
+        let is_built_in = [NO_DEADLOCK, SYMMETRIC, DETERMINISTIC].contains(&name);
+        // A guard resets a crashed actor.
+        if reads_only_history || is_built_in || check.guarded.is_some() {
+            return None;
+        }
+        let property = check.claimed.properties.iter().find(|it| it.name == name)?;
+        match (check.declared_kind(name)).unwrap_or(property.condition.kind()) {
+            "always" => Some(run.last()),
+            // The last step may be the recovery, which replaces the memory.
+            "every step" => run.states().nth(run.steps.len().checked_sub(1)?),
+            _ => None,
+        }
     }
 }
 
@@ -107,12 +131,12 @@ pub fn explaining(
     check: &Arc<Check>,
     run_descriptions: Vec<(&'static str, RunDescription)>,
 ) -> ActorView<ErasedModel> {
-    let (check, actor_names) = (Arc::clone(check), view.names().to_vec());
-    view.explaining(Arc::new(move |name, run| {
+    let check = Arc::clone(check);
+    view.explaining(Arc::new(move |view, name, run| {
         let describer = Describer {
             check: &check,
             run_descriptions: &run_descriptions,
-            actor_names: &actor_names,
+            view,
         };
         describer.describe(name, run)
     }))

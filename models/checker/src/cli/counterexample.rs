@@ -1,6 +1,7 @@
 //! Turns a counterexample into lines of text.
 
 use super::verdict::{explanation, kind};
+use crate::reports::actors::CRASHED_MEMORY;
 use crate::reports::facts::listed;
 use crate::reports::report::{
     ASSERTION_FAILS, ASSERTION_MESSAGE, Outcome, PropertyReport, Report, RunReport,
@@ -58,7 +59,8 @@ fn last_effects(run: &RunReport) -> Vec<String> {
 
 /// The shortest form that explains the verdict on `property`.
 pub fn usual_form(property: &PropertyReport) -> Form {
-    if property.expected || property.reason.is_empty() {
+    let describes_state = (property.reason.iter()).any(|it| !it.starts_with(CRASHED_MEMORY));
+    if property.expected || !describes_state {
         Form::FinalState
     } else {
         Form::Steps

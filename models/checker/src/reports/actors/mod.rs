@@ -11,4 +11,4 @@ mod recording;
 mod view;
 
 pub use recording::Recording;
-pub use view::{ActorView, OwnViews, is_fault};
+pub use view::{ActorView, CRASHED_MEMORY, OwnViews, is_fault};

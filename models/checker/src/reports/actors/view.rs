@@ -31,7 +31,10 @@ pub struct ActorView<M: Model> {
 }
 
 /// Says in sentences how a run violates the property of this name.
-pub type Explain<M> = dyn Fn(&str, &Run<M>) -> Vec<String> + Send + Sync;
+pub type Explain<M> = dyn Fn(&ActorView<M>, &str, &Run<M>) -> Vec<String> + Send + Sync;
+
+/// The start of the sentence that gives the memory of a crashed actor.
+pub const CRASHED_MEMORY: &str = "The property sees the state that";
 
 /// How a model with partial synchrony or a guard wants its parts to be shown.
 #[derive(Clone, Default)]
@@ -132,6 +135,20 @@ impl<M: Checkable> ActorView<M> {
     /// message can be sent from or to an id that belongs to no actor.
     pub fn names(&self) -> &[String] {
         &self.narrator.names
+    }
+
+    /// A sentence for each crashed actor, with the memory that a printed state leaves out.
+    pub fn describe_crashed(&self, model: &M, state: &M::State) -> Vec<String> {
+        let mut lines = Vec::new();
+        for (id, actor) in (self.reader.state)(model, state).actors.iter().enumerate() {
+            if actor.is_crashed {
+                let (name, memory) = (self.narrator.name(id), &actor.state);
+                lines.push(format!(
+                    "{CRASHED_MEMORY} {name} had before its crash: {memory}."
+                ));
+            }
+        }
+        lines
     }
 
     /// An action as a sentence.
@@ -562,7 +579,7 @@ impl<M: Checkable> Shows<M> for ActorView<M> {
 
     fn explain(&self, run: &Run<M>, property: &str) -> Vec<String> {
         match &self.explain {
-            Some(explain) => explain(property, run),
+            Some(explain) => explain(self, property, run),
             None => Vec::new(),
         }
     }
