@@ -248,21 +248,28 @@ impl Browser {
     /// Clicks the middle of an element with the mouse. Unlike `Element::click`, this also works for
     /// a line, whose box may be empty.
     pub async fn click_on(&self, selector: &str) -> Result {
+        let middle = self.middle_of(selector).await?;
+        self.mouse("mousePressed", &middle, 1).await?;
+        self.mouse("mouseReleased", &middle, 1).await
+    }
+
+    /// Waits for an element, and returns the coordinates of its middle.
+    pub async fn middle_of(&self, selector: &str) -> Result<Value> {
         let element = format!("document.querySelector({})", json!(selector));
         self.wait_until(&element).await?;
         let middle = format!(
             "const box = {element}.getBoundingClientRect();
              return [box.x + box.width / 2, box.y + box.height / 2]"
         );
-        let middle = self.value(&middle).await?;
-        for kind in ["mousePressed", "mouseReleased"] {
-            let parameters = json!({
-                "type": kind, "x": middle[0], "y": middle[1], "button": "left", "clickCount": 1,
-            });
-            self.dispatch("Input.dispatchMouseEvent", parameters)
-                .await?;
-        }
-        Ok(())
+        self.value(&middle).await
+    }
+
+    /// Presses or releases the left button. `count` is 2 in the second click of a double click.
+    pub async fn mouse(&self, kind: &str, point: &Value, count: usize) -> Result {
+        let parameters = json!({
+            "type": kind, "x": point[0], "y": point[1], "button": "left", "clickCount": count,
+        });
+        self.dispatch("Input.dispatchMouseEvent", parameters).await
     }
 
     /// Ends the browser.

@@ -1,10 +1,10 @@
 //! Both pages of `cargo actors explore`, which runs as a process of its own.
 
-use fantoccini::key::Key;
 use quorate_test_support::{Running, Text, command_of};
 use serde_json::json;
 
 use super::browser::{Result, Scheme};
+use super::front::{Front, QUORATE, STATERIGHT, wait_for_step};
 use super::{Page, Test};
 
 /// If this variable is set, the test program behaves as `cargo actors`.
@@ -39,28 +39,18 @@ pub const TESTS: &[(&str, Test)] = &[
     ("a_link_opens_its_own_model_and_size", |page| {
         Box::pin(follows_a_link(page))
     }),
+    (
+        "a_link_opens_although_the_command_spells_its_size_differently",
+        |page| Box::pin(follows_another_spelling(page)),
+    ),
+    (
+        "a_stopped_server_leaves_no_tick_and_no_key_dismisses_its_error",
+        |page| Box::pin(keeps_an_error(page)),
+    ),
     ("a_repeated_delivery_is_labelled_and_hollow", |page| {
         Box::pin(repeats(page))
     }),
 ];
-
-/// One of the two pages.
-#[derive(Clone, Copy)]
-struct Front {
-    flag: &'static str,
-    /// The key that shows the previous step.
-    back: Key,
-}
-
-const STATERIGHT: Front = Front {
-    flag: "",
-    back: Key::Up,
-};
-
-const QUORATE: Front = Front {
-    flag: "--quorate",
-    back: Key::Left,
-};
 
 /// A mutant whose counterexample is found at once.
 const QUICK: &str = "2pc --mutant majority-commits";
@@ -96,16 +86,6 @@ impl Explorer {
         page.browser.console_errors().await?;
         Ok(())
     }
-}
-
-async fn wait_for_step(page: &Page, step: usize) -> Result {
-    let start = match step {
-        0 => "The initial state".to_owned(),
-        _ => format!("{step}. "),
-    };
-    let heading = "document.querySelector('#events b')?.innerText";
-    let condition = format!("{heading}.startsWith('{start}')");
-    page.browser.wait_until(&condition).await
 }
 
 /// Waits for the counterexample, and returns its fragment and its number of steps.
@@ -344,6 +324,50 @@ async fn follows_a_link(page: &Page) -> Result {
     page.browser.see("3 servers, 2 terms, 1 command").await?;
     page.browser.picture("cargo-actors-raft").await?;
     explorer.close(page).await
+}
+
+async fn follows_another_spelling(page: &Page) -> Result {
+    let link = "?model=two-phase-commit&--participants=2#/steps/0/0";
+    for front in [STATERIGHT, QUORATE] {
+        let explorer = front
+            .open(page, "2pc --restarts 1 --participants 2", link)
+            .await?;
+        wait_for_step(page, 1).await?;
+        explorer.close(page).await?;
+    }
+    Ok(())
+}
+
+async fn keeps_an_error(page: &Page) -> Result {
+    let browser = &page.browser;
+    let error = "The Explorer does not respond.";
+    for front in [STATERIGHT, QUORATE] {
+        let mut explorer = front
+            .open(page, "2pc --participants 1", "#/steps/0/0")
+            .await?;
+        wait_for_step(page, 1).await?;
+        front.search(page).await?;
+        browser.press(front.back).await?;
+        wait_for_step(page, 0).await?;
+        browser.texts("body").await?[0].assert_contains("✓");
+
+        explorer.process.kill();
+        browser.see(error).await?;
+        // The page's listener has run by the time that this one does.
+        let count = "window.moves = 0; addEventListener('hashchange', () => window.moves++)";
+        browser.value(count).await?;
+        browser.press(front.back).await?;
+        browser
+            .value("location.hash = '#/steps/0/0?offset=0'")
+            .await?;
+        browser.client.back().await?;
+        browser.wait_until("window.moves >= 2").await?;
+        let text = browser.texts("body").await?.concat();
+        text.assert_contains(error);
+        text.assert_lacks("✓");
+        explorer.close(page).await?;
+    }
+    Ok(())
 }
 
 async fn repeats(page: &Page) -> Result {

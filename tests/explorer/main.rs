@@ -15,9 +15,13 @@ use serde_json::json;
 mod actor_models;
 mod browser;
 mod cargo_actors;
+mod explanations;
 mod first_minute;
+mod front;
 mod handing_on;
+mod input;
 mod page;
+mod place;
 mod properties;
 mod stateright_page;
 mod zoom;
@@ -46,9 +50,14 @@ fn main() -> ExitCode {
         properties::TESTS,
         actor_models::TESTS,
         cargo_actors::TESTS,
+        explanations::TESTS,
+        explanations::LARGE,
+        input::TESTS,
+        place::TESTS,
     ];
     let trials = tests.concat().into_iter().map(|(name, test)| {
-        let is_large = page::LARGE.iter().any(|(large, _)| *large == name);
+        let mut large = page::LARGE.iter().chain(explanations::LARGE);
+        let is_large = large.any(|(large, _)| *large == name);
         trial(tools.clone().ok(), name, test).with_ignored_flag(ignored || is_large)
     });
     libtest_mimic::run(&arguments, trials.collect()).exit_code()

@@ -6,7 +6,8 @@ use derive_where::derive_where;
 use quorate::protocol::ProcessId;
 use quorate::replicated_log::{Origin, Ticket};
 use quorate_actors::assertions::Observation;
-use quorate_checker::shown::Fact;
+use quorate_checker::shown::{Fact, Value};
+use quorate_checker::words::words;
 use stateright::actor::Id;
 
 use super::logs::Log;
@@ -158,7 +159,19 @@ pub(super) fn facts<L: Log>(
         Some(Storage::Client(_)) | None => None,
     };
     match state {
-        Some(State::Server(_, server)) => L::facts(id, Some(server), disk),
+        Some(State::Server(process, server)) => {
+            let mut facts = L::facts(id, Some(server), disk);
+            let view = L::view(*process, server);
+            // The model wraps the user's machine, to audit it and to keep the members.
+            for fact in facts.iter_mut().filter(|it| it.name == "state machine") {
+                fact.value = Value::of(&view.audited().machine);
+            }
+            if let Some(members) = &view.applied.machine.membership {
+                let meaning = "The membership that the server has applied.";
+                facts.push(Fact::new("members", words(members)).meaning(meaning));
+            }
+            facts
+        }
         None if disk.is_some() => L::facts(id, None, disk),
         _ => Vec::new(),
     }

@@ -1,12 +1,12 @@
-//! Says in sentences how a history violates the safety properties.
+//! Says in sentences how a run violates a property.
 
-use quorate::two_phase_commit::Decision;
+use quorate::two_phase_commit::{Decision, State, Status};
 use quorate_actors::adapter::{Node, names};
 use quorate_actors::shown;
-use quorate_checker::ModelCheck;
+use quorate_checker::{ModelCheck, Running};
 use stateright::actor::{ActorModel, Id};
 
-use super::{History, Size, TwoPhaseCommit, Unphased, all_voted_yes};
+use super::{BLOCKS_WITH_ALL, History, Size, TwoPhaseCommit, Unphased, all_voted_yes};
 
 /// Begins a check of `model` whose reports name the actors and explain each violation.
 pub(super) fn with_explanations(
@@ -14,11 +14,48 @@ pub(super) fn with_explanations(
     size: Size,
 ) -> Unphased {
     let names = names(&model.actors);
-    ModelCheck::erased(model)
+    let mut check = ModelCheck::erased(model)
         .actor_names(names)
         .show_actors(|_, state, _| state.map_or_else(Vec::new, shown::two_phase_commit::facts))
         .show_history(in_words)
         .describe_history(move |history| conflicts(size, history))
+        .describe_violation("nobody stays in doubt", in_doubt)
+        .describe_violation("nobody blocks if the coordinator stays down", in_doubt)
+        .describe_violation("the coordinator forgets", remembered);
+    if size.cooperative {
+        check = check.describe_violation(BLOCKS_WITH_ALL, in_doubt);
+    }
+    check
+}
+
+fn in_doubt(running: &Running<'_, Node<TwoPhaseCommit>>) -> Vec<String> {
+    let mut lines = Vec::new();
+    for (id, state) in running {
+        let State::Participant(participant) = state else {
+            continue;
+        };
+        for (transaction, status) in &participant.statuses {
+            if matches!(status, Status::Prepared { .. }) {
+                lines.push(format!(
+                    "At the end, {} has voted Yes on {transaction}, and knows no outcome.",
+                    name(*id)
+                ));
+            }
+        }
+    }
+    lines
+}
+
+fn remembered(running: &Running<'_, Node<TwoPhaseCommit>>) -> Vec<String> {
+    let mut lines = Vec::new();
+    for (_, state) in running {
+        if let State::Coordinator(coordinator) = state {
+            for transaction in coordinator.transactions.keys() {
+                lines.push(format!("The coordinator still remembers {transaction}."));
+            }
+        }
+    }
+    lines
 }
 
 /// The coordinator has the id 0, and the participants follow.

@@ -36,6 +36,9 @@ pub fn facts<S: Shown>(protocol: &impl Protocol, state: &State<S>) -> Vec<Fact> 
             }));
         }
     }
+    if facts.is_empty() {
+        facts.push(Fact::new("", "idle"));
+    }
     facts
 }
 

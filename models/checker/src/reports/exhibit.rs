@@ -112,7 +112,8 @@ pub(crate) trait Typed: Send + Sync {
     fn is_overdue(&self, state: &ErasedState, property: &str) -> bool;
     fn scope(&self, state: &ErasedState, property: &str) -> Scope;
     fn exceeds_bounds(&self, state: &ErasedState, action: &ErasedAction) -> bool;
-    fn explain(&self, run: &Run<ErasedModel>, property: &str) -> Vec<String>;
+    /// `claim` is the index of a property.
+    fn explain(&self, run: &Run<ErasedModel>, claim: usize) -> Vec<String>;
     fn diagram(&self, run: &Run<ErasedModel>, width: u16, colours: Colours) -> Option<String>;
     fn search(&self, watched: Watched<'_>) -> Found;
 }
@@ -179,8 +180,9 @@ impl<M: Checkable, S: Shows<M>> Typed for TypedModel<M, S> {
         self.shows.exceeds_bounds(&self.model, state, action)
     }
 
-    fn explain(&self, run: &Run<ErasedModel>, property: &str) -> Vec<String> {
-        self.shows.explain(&revealed_run(run), property)
+    fn explain(&self, run: &Run<ErasedModel>, claim: usize) -> Vec<String> {
+        let (run, property) = (revealed_run(run), &self.properties[claim]);
+        self.shows.explain(&self.model, &run, property)
     }
 
     fn diagram(&self, run: &Run<ErasedModel>, width: u16, colours: Colours) -> Option<String> {

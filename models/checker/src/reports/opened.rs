@@ -22,7 +22,17 @@ impl Opened {
         if let Some(mutant) = &self.about.mutant {
             about["mutant"] = mutant.with_title(self.exhibit.presentation.title(mutant.breaks));
         }
-        json!({ "about": about, "claims": self.exhibit.claims(), "notes": self.exhibit.notes })
+        let (claims, presentation) = (self.exhibit.claims(), &self.exhibit.presentation);
+        let why_expected = claims.iter().map(|claim| match claim.expected {
+            true => None,
+            false => presentation.reason(self.about.model, claim.name),
+        });
+        json!({
+            "about": about,
+            "claims": claims,
+            "why_expected": Vec::from_iter(why_expected),
+            "notes": self.exhibit.notes,
+        })
     }
 }
 

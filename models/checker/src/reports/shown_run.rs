@@ -162,7 +162,7 @@ impl Exhibit {
                 steps: run.steps[..step].to_vec(),
                 cycle,
             };
-            let lines = self.typed.explain(&counterexample, property.name);
+            let lines = self.typed.explain(&counterexample, claim);
             violations.push(Violation { claim, step, lines });
         }
         violations

@@ -1,6 +1,6 @@
 // The next actions: those that are enabled, and those that a bound disables.
 
-import { $, h, isRepeatedClick, refill } from "./dom.js";
+import { $, h, refill } from "./dom.js";
 import { makesProgress, remarkOn } from "./findings.js";
 import { continued, visit } from "./navigation.js";
 import { currentState, page, subscribe } from "./store.js";
@@ -13,8 +13,7 @@ const DISABLED_SHOWN = 3;
  * @param {string} label
  */
 export function actionButton(next, label = next.words) {
-  /** @param {Event} event */
-  const onclick = (event) => isRepeatedClick(event) || visit(continued(next.number ?? 0));
+  const onclick = () => visit(continued(next.number ?? 0));
   return h("button", { "data-key": next.words, class: !makesProgress(next) && "repeated", onclick }, label + remarkOn(next));
 }
 
@@ -103,8 +102,9 @@ function showActions() {
     group("disabled by a bound", [beyondBounds(() => true), waitingTimers(), ...bounds.map(shortened)], "bounds"),
     idle.length > 0 && h("details", {},
       h("summary", { "data-key": "idle" }, `actions without effect (${idle.length})`),
-      idle.map(({ words }) => h("p", {}, words))));
+      idle.map((action) => h("p", {}, action.words + remarkOn(action)))));
 }
 
 subscribe("step", showActions);
+subscribe("step", () => $("next").scrollTo(0, 0));
 subscribe("bounds", showActions);

@@ -1,7 +1,8 @@
 // The URL holds the page's state. The query selects the model and its parameters. The fragment has
-// the run, its cycle and the current step: ?model=raft&--servers=5#/steps/0/1/1?at=1
+// the run, its cycle, the property that the user has opened, and the current step:
+// ?model=raft&--servers=5#/steps/0/1/1?property=2&at=1
 
-/** @typedef {{ numbers: number[], cycle: number | null }} RunNumbers */
+/** @typedef {{ numbers: number[], cycle: number | null, property?: number | null }} RunNumbers */
 
 /**
  * Reads a run as the API writes it: 0/3/1, or 0/3/1?cycle=1.
@@ -15,6 +16,7 @@ export function readRun(text) {
   return {
     numbers: (path || "0").split("/").map(Number),
     cycle: parameters.has("cycle") ? Number(parameters.get("cycle")) : null,
+    property: parameters.has("property") ? Number(parameters.get("property")) : null,
     at: at >= 0 ? at : null,
   };
 }
@@ -34,12 +36,26 @@ export const writeRun = ({ numbers, cycle }) => numbers.join("/") + (cycle == nu
 
 /**
  * @param {RunNumbers} run
+ * @param {Record<string, number | null>} place The selected step, as the page counts it.
+ */
+export function fragmentWith({ numbers, cycle, property }, place = {}) {
+  const given = Object.entries({ cycle, property, ...place }).filter(([, value]) => value != null);
+  const query = given.map(([name, value]) => `${name}=${value}`).join("&");
+  return `#/steps/${numbers.join("/")}${query && `?${query}`}`;
+}
+
+/**
+ * @param {RunNumbers} run
  * @param {number | null} at Null for the last step.
  */
-export function fragmentOf(run, at = null) {
-  const step = at == null || at === run.numbers.length - 1 ? "" : `${run.cycle == null ? "?" : "&"}at=${at}`;
-  return `#/steps/${writeRun(run)}${step}`;
-}
+export const fragmentOf = (run, at = null) => fragmentWith(run, { at: at === run.numbers.length - 1 ? null : at });
+
+/**
+ * The fragment that opens a search's run as the evidence for a property.
+ * @param {string} run
+ * @param {number | null} property
+ */
+export const fragmentOfEvidence = (run, property) => fragmentWith({ ...readRun(run), property });
 
 /**
  * The part of a query that selects the model, in a form that can be compared.

@@ -36,6 +36,8 @@ type Next = Action & {
   is_bounded?: boolean;
   /** The page adds this, because it depends on the whole run. */
   isRepetition?: boolean;
+  /** The page adds this: whether the action delivers a message to a process that is down. */
+  isReceiverDown?: boolean;
 };
 type Change = { flag: string; from: string | number | boolean | null; to: string };
 type Bound = { changes: Change[]; query: string; run: string; actions: Action[] };
@@ -68,6 +70,8 @@ type Mutant = { mutant: string; summary: string; breaks: string; breaks_title: s
 type Subject = {
   about: { model: string; instance: string; summary: string; bounds: string; mutant?: Mutant };
   claims: Property[];
+  /** For each property, the reason why its violation is expected. */
+  why_expected?: (string | null)[];
   notes?: { notation: string[]; assumptions: string[] };
 };
 type Parameter = { flag: string; group: string | null; help: string; value: Change["from"]; choices: string[] };

@@ -2,6 +2,9 @@
 
 import { $, fill, h, refill } from "./dom.js";
 
+/** As the names of a value's type, these only repeat the card's heading or the fact's name. */
+const TYPE_NAMES = ["State", "History", "Durable", "Storage"];
+
 /**
  * Highlights a value that the last step has changed.
  * @param {boolean} isNew
@@ -32,7 +35,8 @@ function showTree(tree, old) {
     const same = before.parts.find((other) => (part.label ? other.label === part.label : JSON.stringify(other) === JSON.stringify(part)));
     return h("li", {}, part.label && `${part.label}: `, showTree(part.value, old == null ? null : same?.value ?? ""));
   });
-  const name = marked(old != null && tree.name !== "" && before.name !== tree.name, tree.name);
+  const isNamed = tree.name !== "" && !(parts.length && TYPE_NAMES.includes(tree.name));
+  const name = isNamed && marked(old != null && before.name !== tree.name, tree.name);
   return [name, parts.length ? h("ul", { class: "tree" }, parts) : !tree.name && "empty"];
 }
 
@@ -48,10 +52,10 @@ function showValue({ words, lines, tree }, old) {
 
 /**
  * @param {Panel} panel
- * @param {StateView} view
+ * @param {Panel[] | null} previous The panels before the last step.
  */
-function card(panel, { previous }) {
-  const before = previous?.panels.find(({ name }) => name === panel.name);
+function card(panel, previous) {
+  const before = previous?.find(({ name }) => name === panel.name);
   const facts = panel.facts.map((fact, place) => {
     /** @param {Fact} other */
     const isAlike = (other) => other.name === fact.name;
@@ -66,11 +70,36 @@ function card(panel, { previous }) {
     h("h3", {}, panel.name), facts.some(Boolean) ? h("dl", {}, facts) : h("p", {}, "empty"));
 }
 
+/**
+ * @param {Link[]} links
+ * @param {number} from
+ * @param {number} to
+ */
+export const hasLink = (links, from, to) => links.some((link) => link[0] === from && link[1] === to);
+
+/**
+ * A state's panels, and one more if a link is broken.
+ * @param {State} state
+ * @returns {Panel[]}
+ */
+function panelsOf({ panels, scene }) {
+  /** @param {Link[]} links */
+  const describe = (links) => links.flatMap(([from, to]) => {
+    if (!hasLink(links, to, from)) return [`${panels[from].name} → ${panels[to].name} (one way)`];
+    return from < to ? [`${panels[from].name} ↔ ${panels[to].name}`] : [];
+  });
+  const facts = [
+    { name: "", value: { lines: describe(scene?.blocked ?? []) } },
+    { name: "after stabilisation", value: { lines: describe(scene?.breaking ?? []) } },
+  ].filter(({ value }) => value.lines.length);
+  return facts.length ? [...panels, { name: "broken links", around: true, facts }] : panels;
+}
+
 /** @param {StateView} view */
-export function showCards(view) {
-  const { panels, scene } = view.state;
+export function showCards({ state, previous }) {
+  const [panels, earlier, { scene }] = [panelsOf(state), previous && panelsOf(previous), state];
   /** @param {Panel} panel */
-  const cardOf = (panel) => card(panel, view);
+  const cardOf = (panel) => card(panel, earlier);
   // The messages would take most of the space, so their list starts collapsed.
   const network = panels.find(({ around, name }) => around && scene && name === "in flight");
   fill($("panels"), panels.filter(({ around }) => !around).map(cardOf));

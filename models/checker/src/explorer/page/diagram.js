@@ -1,6 +1,6 @@
 // The sequence diagram of the run.
 
-import { $, attempt, reveal } from "./dom.js";
+import { $, afterClick, attempt, reveal } from "./dom.js";
 import { pinNames } from "./lanes.js";
 import { move } from "./navigation.js";
 import { fetchDiagram, runUrl } from "./source.js";
@@ -17,6 +17,7 @@ async function draw() {
   const look = { width: Math.floor($("side").clientWidth) - 40, colours: isLight.matches ? "light" : "dark" };
   const run = { numbers: page.numbers, cycle: page.cycle };
   const diagram = await fetchDiagram(selection, run, look);
+  await afterClick();
   // Play may ask faster than the server draws. Any diagram that is newer than the shown one helps.
   if (request < shown || selection !== page.selection) return;
   shown = request;

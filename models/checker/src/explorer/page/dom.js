@@ -104,12 +104,26 @@ export function showLoading(isLoading) {
   $("loading").hidden = !isLoading;
 }
 
+/** @type {PromiseWithResolvers<void> | null} Pending while a button of the mouse is down. */
+let press = null;
+
+function endPress() {
+  // The timer's task follows the click.
+  if (press) setTimeout(press.resolve);
+  press = null;
+}
+
+addEventListener("pointerdown", () => (press ??= Promise.withResolvers()));
+addEventListener("pointerup", endPress);
+addEventListener("pointercancel", endPress);
+// The page sees no release while one of the browser's own menus is open.
+addEventListener("pointermove", (event) => event.buttons === 0 && endPress());
+
 /**
- * Whether this is the second click of a double click. By then, the first has replaced the element
- * under the pointer.
- * @param {Event} event
+ * An update that the user has not caused must await this. A browser drops a click if its element is
+ * replaced between the press and the release.
  */
-export const isRepeatedClick = (event) => /** @type {MouseEvent} */ (event).detail > 1;
+export const afterClick = async () => press?.promise;
 
 /**
  * Wraps a handler so that its errors appear on the page.

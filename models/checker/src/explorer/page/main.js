@@ -21,7 +21,8 @@ const STEPS = { ArrowLeft: -1, ArrowRight: 1, Home: -Infinity, End: Infinity };
 const hasModifier = (event) => event.ctrlKey || event.altKey || event.metaKey || event.shiftKey;
 
 addEventListener("keydown", (event) => {
-  const controls = event.key === " " ? "select, input, dialog, summary, button, a" : "select, input, dialog";
+  // A click leaves the focus on its control. A list of options still has the keys ↑ and ↓.
+  const controls = event.key === " " ? "select, input, dialog, summary, button, a" : "dialog";
   const isHandled = event.defaultPrevented || /** @type {Element} */ (event.target).closest(controls);
   if (isHandled || hasModifier(event) || !KEYS[event.key] || !(isOpen() || page.isLoading)) return;
   event.preventDefault();

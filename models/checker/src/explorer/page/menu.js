@@ -1,6 +1,7 @@
 // The menu that opens on a click in the picture, with the actions for a process, message or link.
 
 import { actionButton, beyondBounds, boundedActions, disabledActions, waitingTimers } from "./actions.js";
+import { hasLink } from "./cards.js";
 import { $, h, refill } from "./dom.js";
 import { currentState, page, subscribe } from "./store.js";
 
@@ -14,13 +15,6 @@ const nameOf = (process) => [...processNames(), ...(currentState().scene?.outsid
 
 /** The messages to processes. Nobody receives the others, which only report an output. */
 export const drawnMessages = () => (currentState().scene?.messages ?? []).filter(({ to }) => to < processNames().length);
-
-/**
- * @param {Link[]} links
- * @param {number} from
- * @param {number} to
- */
-export const hasLink = (links, from, to) => links.some((link) => link[0] === from && link[1] === to);
 
 /**
  * @param {Action} action

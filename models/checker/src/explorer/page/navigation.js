@@ -1,7 +1,7 @@
 // Keeps the page's state and its URL in step.
 
 import { addressOfStop, fragmentOf, runOfFragment, selectionOf } from "./address.js";
-import { complain, newTickets, showLoading } from "./dom.js";
+import { afterClick, complain, newTickets, showLoading } from "./dom.js";
 import { ask, fetchRun, fetchSubject, fetchTour, nameModel, refuseAddress, runUrl, sharedStates } from "./source.js";
 import { announce, isOpen, lastStep, page, subscribe } from "./store.js";
 
@@ -28,13 +28,22 @@ export async function load() {
     complain(null);
     change();
   } catch (error) {
-    if (!isLatest()) return;
-    setLoading(false);
-    refuseAddress(error);
-    // The page must not show another run than its address names.
-    page.selection = null;
-    document.body.dataset.view = "error";
+    if (isLatest()) closeModel(error);
   }
+}
+
+/**
+ * Replaces the model by an error. The page must show neither another run than its address names,
+ * nor the verdicts of a server that has stopped.
+ * @param {unknown} error
+ */
+export function closeModel(error) {
+  loads();
+  setLoading(false);
+  refuseAddress(error);
+  page.selection = null;
+  document.body.dataset.view = "error";
+  announce("error");
 }
 
 /** @param {string} fragment A run of the open model. */
@@ -63,14 +72,14 @@ async function prepare() {
   const startsTour = tour?.stops.length && (isBare || !location.hash);
   if (startsTour) history.replaceState(null, "", addressOfStop(tour.stops[0]));
   const [query, selection] = [location.search, selectionOf(location.search)];
-  const { numbers, cycle, at } = runOfFragment(location.hash);
+  const { numbers, cycle, property, at } = runOfFragment(location.hash);
   // Without a run, the subject opens again, so that a mutant goes to its counterexample.
   const opened = selection === page.selection && location.hash ? null : await fetchSubject(selection);
   const shown = wantedStep({ numbers, at });
   const known = selection === page.selection ? sharedStates(page.run, page, numbers) : [];
   const run = await fetchRun(selection, { numbers, cycle }, known);
   return () => {
-    Object.assign(page, { selection, query, tour, run, numbers, cycle, at: shown, bounds: null });
+    Object.assign(page, { selection, query, tour, run, numbers, cycle, property, at: shown, bounds: null });
     document.body.dataset.view = "model";
     if (opened) {
       [page.subject, page.parameters, page.search] = opened;
@@ -121,7 +130,6 @@ export function showStep(at) {
   // The latest input wins, so a load that is under way is abandoned.
   loads();
   setLoading(false);
-  complain(null);
   announce("step");
 }
 
@@ -131,7 +139,7 @@ export function showStep(at) {
  * @param {() => boolean} isWanted Asked when the states have arrived.
  */
 export async function extend(actions, isWanted) {
-  const [isLatest, longer] = [loads(), { numbers: [...page.numbers, ...actions], cycle: null }];
+  const [isLatest, longer] = [loads(), { numbers: [...page.numbers, ...actions], cycle: null, property: null }];
   const at = longer.numbers.length - 1;
   setLoading(false);
   const run = await fetchRun(page.selection ?? "", longer, page.run.states);
@@ -164,6 +172,7 @@ export function requestBounds() {
     const run = { numbers: page.numbers.slice(0, page.at + 1), cycle: null };
     // The page works without them, and the next step reports a lasting error.
     const bounds = await ask(runUrl("bounds", page.selection, run)).catch(() => []);
+    await afterClick();
     if (!isLatest() || !isOpen()) return;
     page.bounds = bounds;
     announce("bounds");

@@ -1,10 +1,10 @@
 // The picture of the cluster: processes in the colours of their roles, links and messages in flight.
 
-import { headline, roleOf } from "./cards.js";
+import { hasLink, headline, roleOf } from "./cards.js";
 import { $, h, refill, svg } from "./dom.js";
 import { makesProgress } from "./findings.js";
 import { ballotOf } from "./logs.js";
-import { describeMessage, drawnMessages, hasLink, isAbout, linkMenu, messageMenu, openMenu, processMenu } from "./menu.js";
+import { describeMessage, drawnMessages, isAbout, linkMenu, messageMenu, openMenu, processMenu } from "./menu.js";
 import { placeMessages, placeProcesses } from "./placement.js";
 import { announce, currentState, isOpen, page, subscribe } from "./store.js";
 
@@ -14,6 +14,8 @@ import { announce, currentState, isOpen, page, subscribe } from "./store.js";
 const ROLES = ["follower", "candidate", "leader"];
 const COLOURS = 6;
 const LABEL_MAX = 16;
+/** The picture names at most this many messages. */
+const NAMED_MAX = 8;
 
 /** @param {Panel} panel The role and the term or ballot, or else the first facts. */
 export function statusOf(panel) {
@@ -59,14 +61,33 @@ function processes(panels, boxes) {
 }
 
 /**
+ * @param {Box} from
+ * @param {Box} to
+ */
+const angle = (from, to) => Math.atan2(to.y - from.y, to.x - from.x);
+
+/**
+ * Marks the direction in which a link is broken. It is off the middle, where links cross.
+ * @param {Box} from
+ * @param {Box} to
+ */
+function arrowhead(from, to) {
+  const [x, y] = [0.45 * from.x + 0.55 * to.x, 0.45 * from.y + 0.55 * to.y];
+  return svg("polygon", { points: "-9,-7 9,0 -9,7", style: `translate:${x}px ${y}px;rotate:${angle(from, to)}rad` });
+}
+
+/**
  * @param {Scene} scene
  * @param {Panel[]} panels
  * @param {Box[]} boxes
  */
 function links(scene, panels, boxes) {
   return boxes.flatMap((from, one) => boxes.slice(0, one).map((to, other) => {
-    const isBlocked = hasLink(scene.blocked, one, other) || hasLink(scene.blocked, other, one);
-    const breaks = hasLink(scene.breaking ?? [], one, other) || hasLink(scene.breaking ?? [], other, one);
+    /** @type {Link[]} */
+    const directions = [[one, other], [other, one]];
+    const blocked = directions.filter((link) => hasLink(scene.blocked, ...link));
+    const broken = blocked.length ? blocked : directions.filter((link) => hasLink(scene.breaking ?? [], ...link));
+    const oneWay = broken.length === 1 ? broken[0] : null;
     const name = `link between ${panels[other].name} and ${panels[one].name}`;
     const opens = opensMenu(name, () => linkMenu(other, one));
     /** @param {Event} event */
@@ -76,51 +97,68 @@ function links(scene, panels, boxes) {
       opens.onclick();
     };
     const ends = { x1: from.x, y1: from.y, x2: to.x, y2: to.y };
-    const [kind, remark] = isBlocked ? ["blocked", ", blocked"] : breaks ? ["breaking", ", broken after stabilisation"] : ["", ""];
+    const [kind, condition] = blocked.length ? ["blocked", ", blocked"] : broken.length ? ["breaking", ", broken after stabilisation"] : ["", ""];
+    const remark = oneWay ? `${condition} from ${panels[oneWay[0]].name} to ${panels[oneWay[1]].name}` : condition;
     const attributes = { class: `link ${kind}`.trim(), role: "button", tabindex: 0, onkeydown };
     return svg("g", { ...attributes, ...opens, "aria-label": name + remark },
-      svg("title", {}, name + remark), svg("line", { class: "target", ...ends }), svg("line", ends));
+      svg("title", {}, name + remark), svg("line", { class: "target", ...ends }), oneWay && arrowhead(boxes[oneWay[0]], boxes[oneWay[1]]), svg("line", ends));
   }));
 }
 
 /**
- * The message's first word, or its initials.
- * @param {InFlight} message
- * @param {boolean} isShort
+ * A button beside a link, for one message or for several.
+ * @typedef {object} Chip
+ * @property {number} from
+ * @property {number} to
+ * @property {InFlight[]} messages
+ * @property {string} label
  */
-function labelOf({ words }, isShort) {
-  const name = words.match(/^[\p{L}\d-]+/u)?.[0] ?? words;
-  const initials = name.match(/\p{Lu}/gu)?.join("") ?? "";
-  return isShort ? (initials.length > 1 ? initials : name).slice(0, 3) : name.slice(0, LABEL_MAX);
+
+/**
+ * @param {InFlight} message
+ * @returns {Chip} A chip with the message's first word.
+ */
+function namedChip(message) {
+  const name = message.words.match(/^[\p{L}\d-]+/u)?.[0] ?? message.words;
+  return { from: message.from, to: message.to, messages: [message], label: name.slice(0, LABEL_MAX) };
 }
 
 /**
+ * @param {InFlight[]} all
+ * @returns {Chip[]} A chip for each direction of each link, with its number of messages.
+ */
+function countingChips(all) {
+  const byLink = Map.groupBy(all, ({ from, to }) => `${from} ${to}`);
+  return [...byLink.values()].map((messages) => ({ from: messages[0].from, to: messages[0].to, messages, label: `${messages.length}` }));
+}
+
+/**
+ * Names every message if there is room. Otherwise leaves out the hollow ones, and then only counts the others.
  * @param {Scene} scene
  * @param {Box[]} boxes
  */
-function messages(scene, boxes) {
+function messageButtons(scene, boxes) {
   const { clientWidth, clientHeight } = $("cluster");
   /** @param {InFlight} message */
   const isLive = (message) => !hasLink(scene.blocked, message.from, message.to)
     && currentState().next.some((next) => makesProgress(next) && next.kind === "delivery" && isAbout(next, message));
   const known = drawnMessages().filter(({ from, to }) => boxes[from] && boxes[to]);
-  const all = [...known.filter(isLive), ...known.filter((message) => !isLive(message))];
-  /** @param {boolean} isShort */
-  const place = (isShort) => {
-    const sized = all.map((message) => ({ ...message, width: 7 * labelOf(message, isShort).length + 26 }));
-    return placeMessages(sized, boxes, clientWidth, clientHeight);
-  };
-  const isShort = place(false).includes(null);
-  const placed = place(isShort);
-  const chips = all.map((message, index) => {
-    const [box, from, to, title] = [placed[index], boxes[message.from], boxes[message.to], describeMessage(message)];
-    const arrow = h("span", { class: "arrow", "aria-hidden": "true", style: `rotate:${Math.atan2(to.y - from.y, to.x - from.x)}rad` });
-    const attributes = { class: isLive(message) ? "message" : "message idle", title, "aria-label": `${labelOf(message, isShort)}: ${title}` };
-    return box && h("button", { ...attributes, style: position(box), ...opensMenu(`${index} ${title}`, () => messageMenu(message)) },
-      arrow, labelOf(message, isShort));
+  const live = known.filter(isLive);
+  const all = [...live, ...known.filter((message) => !live.includes(message))];
+  /** @param {Chip[]} chips */
+  const place = (chips) => placeMessages(chips.map((chip) => ({ ...chip, width: 7 * chip.label.length + 26 })), boxes, clientWidth, clientHeight);
+  const named = [all, live].map((some) => some.map(namedChip)).find((chips) => chips.length <= NAMED_MAX && !place(chips).includes(null));
+  const chips = named ?? countingChips(live);
+  const placed = place(chips);
+  const buttons = chips.map(({ from, to, messages, label }, index) => {
+    const [box, title] = [placed[index], messages.map(describeMessage).join("\n")];
+    const arrow = h("span", { class: "arrow", "aria-hidden": "true", style: `rotate:${angle(boxes[from], boxes[to])}rad` });
+    const attributes = { class: live.includes(messages[0]) ? "message" : "message idle", title, "aria-label": `${label}: ${title}` };
+    return box && h("button", { ...attributes, style: position(box), ...opensMenu(`${index} ${title}`, () => messages.flatMap(messageMenu)) }, arrow, label);
   });
-  const hidden = placed.filter((box) => !box).length;
-  return [...chips, hidden > 0 && h("p", { class: "more" }, `${hidden} more: click a link`)];
+  const hidden = known.length - chips.filter((_, index) => placed[index]).flatMap((chip) => chip.messages).length;
+  const notes = [!named && "Numbers count messages.", hidden > 0 && `${hidden} more in flight: click a link.`].filter(Boolean);
+  return [...buttons, notes.length > 0 && h("p", { class: "more" }, notes.join(" "))];
 }
 
 /**
@@ -146,7 +184,7 @@ function showPicture() {
   refill(cluster,
     scene && svg("svg", { role: "group", "aria-label": "Links" }, links(scene, panels, boxes)),
     processes(panels, boxes),
-    scene && messages(scene, boxes));
+    scene && messageButtons(scene, boxes));
 }
 
 subscribe("step", showPicture);

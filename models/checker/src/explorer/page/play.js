@@ -79,5 +79,6 @@ $("play").onclick = togglePlay;
 // A step would replace the button under the pointer before the click ends.
 for (const id of ["cluster", "next"]) $(id).addEventListener("pointerdown", () => page.isPlaying && pause());
 subscribe("user", () => pause());
+subscribe("error", () => pause());
 // Most planted bugs need a fault or a false timeout to do harm.
 subscribe("subject", () => (faults.checked = page.subject.about.mutant != null));

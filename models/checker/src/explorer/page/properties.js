@@ -1,7 +1,7 @@
 // The properties: their status in the current state, and the search's verdicts.
 
 import { $, attempt, count, fill, h, refill } from "./dom.js";
-import { STANDINGS, explanationOf, showNotation, showQualifications } from "./findings.js";
+import { STANDINGS, explanationOf, rankedViolations, showNotation, showQualifications } from "./findings.js";
 import { move } from "./navigation.js";
 import { find, isReachability, mutantProperty } from "./search.js";
 import { currentState, isOpen, page, subscribe } from "./store.js";
@@ -10,6 +10,8 @@ import { currentState, isOpen, page, subscribe } from "./store.js";
 const SIGNS = {
   ...STANDINGS,
   proved: ["✓", "holds"],
+  found: ["✓", "a search has found an example"],
+  passed: ["★", "this run has an example"],
   refuted: ["✗", "violated"],
   undecided: ["?", "the mutant should violate this"],
 };
@@ -41,13 +43,15 @@ function witnessStep(place) {
 function standingOf(place) {
   const [{ standing }, verdict] = [currentState().claims[place], page.search?.verdicts[place]];
   const [step, isMutated] = [witnessStep(place), place === mutantProperty()];
+  const wantsExample = isReachability(page.subject.claims[place]);
   if (step == null) {
     if (verdict && !verdict.holds) return "refuted";
-    const isProved = verdict && !verdict.vacuous && !isReachability(page.subject.claims[place]);
-    if (verdict) return isProved && standing !== "exempt" ? "proved" : standing;
+    if (verdict && wantsExample) return "found";
+    if (verdict) return !verdict.vacuous && standing !== "exempt" ? "proved" : standing;
     return page.search && isMutated ? "undecided" : standing;
   }
-  if (step === page.at || isReachability(page.subject.claims[place])) return standing;
+  if (step === page.at) return standing;
+  if (wantsExample) return "passed";
   return step < page.at || isMutated || verdict?.holds === false ? "refuted" : standing;
 }
 
@@ -135,14 +139,11 @@ function showProperties() {
   const places = [...page.subject.claims.keys()];
   /** @param {number} place */
   const rank = (place) => ["violated", "refuted", "undecided", standingOf(place)].indexOf(standingOf(place));
-  /** @param {number} place */
-  const surprise = (place) => (place === mutantProperty() ? 2 : Number(shouldHold(place)));
   refill($("claims"), places.toSorted((one, other) => rank(one) - rank(other)).map(propertyItem));
-  const [first, ...others] = places.filter((place) => standingOf(place) === "violated").sort((one, other) => surprise(other) - surprise(one));
+  const [first, ...others] = rankedViolations(page.run, page.subject, page.property).filter(({ claim }) => standingOf(claim) === "violated");
   const more = others.length > 0 && ` (and ${others.length} more)`;
-  const found = page.run.violations?.find(({ claim, step }) => claim === first && (step <= page.at || page.cycle != null));
-  fill($("violated"), first != null && [h("strong", {}, `${violation(first)}: `), page.subject.claims[first].title, more]);
-  fill($("explanation"), found && explanationOf(found, page, page.search));
+  fill($("violated"), first && [h("strong", {}, `${violation(first.claim)}: `), page.subject.claims[first.claim].title, more]);
+  fill($("explanation"), first && explanationOf(first, page, page.search, page.subject));
   showQualifications(page.search, page.subject);
   showExamples();
 }

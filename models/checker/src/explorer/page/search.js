@@ -1,11 +1,10 @@
 // The background search: starts it, shows its progress, and opens the run that it finds.
 
-import { $, attempt, count, fill, h, newTickets, refill } from "./dom.js";
-import { load, visit } from "./navigation.js";
-import { apiUrl, ask } from "./source.js";
+import { fragmentOfEvidence } from "./address.js";
+import { $, afterClick, attempt, count, fill, h, newTickets, refill } from "./dom.js";
+import { closeModel, load, visit } from "./navigation.js";
+import { apiUrl, ask, untilNextPoll } from "./source.js";
 import { announce, page, subscribe } from "./store.js";
-
-const POLL_MILLISECONDS = 250;
 
 const watches = newTickets();
 /** @type {number | null} The property whose run opens when the search ends. */
@@ -23,30 +22,44 @@ export const mutantProperty = () => page.subject.claims.findIndex(({ name }) => 
  */
 export async function find(place) {
   const known = place == null ? null : page.search?.verdicts[place];
-  if (known?.run) return visit(`#/steps/${known.run}`);
+  if (known?.run) return visit(fragmentOfEvidence(known.run, place));
   followed = place;
   return watch(ask(apiUrl("search", page.selection ?? "", { claim: place }), "POST"));
 }
 
-/** @param {Promise<Search>} first */
+/**
+ * Keeps asking for the search's progress, so that the page also notices a stopped or restarted server.
+ * @param {Promise<Search>} first
+ */
 async function watch(first) {
   const [isLatest, selection] = [watches(), page.selection ?? ""];
-  for (let search = await first; isLatest(); search = await ask(apiUrl("search", selection))) {
-    page.search = search;
-    announce("search");
-    if (!search.running) return openFollowed(search);
-    await new Promise((resolve) => setTimeout(resolve, POLL_MILLISECONDS));
+  try {
+    for (let response = first; ; response = ask(apiUrl("search", selection))) {
+      const search = await response;
+      await afterClick();
+      if (!isLatest()) return;
+      if (JSON.stringify(search) !== JSON.stringify(page.search)) {
+        page.search = search;
+        announce("search");
+      }
+      if (!search.running) openFollowed(search);
+      await untilNextPoll(search.running);
+      if (!isLatest()) return;
+    }
+  } catch (error) {
+    if (isLatest()) closeModel(error);
   }
 }
 
 /** @param {Search} search */
 function openFollowed(search) {
   const run = followed == null ? null : search.verdicts[followed]?.run;
+  const fragment = run && fragmentOfEvidence(run, followed);
   followed = null;
-  if (!run) return;
+  if (!fragment) return;
   // The back button must skip the address without a run, which would search again.
-  history[location.hash ? "pushState" : "replaceState"](null, "", `#/steps/${run}`);
-  return load();
+  history[location.hash ? "pushState" : "replaceState"](null, "", fragment);
+  load();
 }
 
 /** @param {Search} search */
@@ -108,4 +121,5 @@ subscribe("search", showSearch);
 subscribe("run", showSearch);
 subscribe("subject", attempt(resume));
 subscribe("front", watches);
+subscribe("error", watches);
 subscribe("user", () => (followed = null));

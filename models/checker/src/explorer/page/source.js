@@ -49,6 +49,12 @@ export async function ask(url, method = "GET") {
   return body;
 }
 
+/** The milliseconds between two requests for a search's progress, while it runs and otherwise. */
+const [POLL_RUNNING, POLL_IDLE] = [250, 3000];
+
+/** @param {boolean} isRunning */
+export const untilNextPoll = (isRunning) => new Promise((resolve) => setTimeout(resolve, isRunning ? POLL_RUNNING : POLL_IDLE));
+
 /**
  * @param {string} selection
  * @returns {Promise<[Subject, ModelParameters | null, Search]>}
@@ -93,7 +99,10 @@ export async function fetchRun(selection, numbers, known) {
   const [run, pictures] = await Promise.all([get("run"), get("scenes")]);
   run.states.forEach((state, at) => {
     state.scene = pictures[at].scene;
-    state.next.forEach((next, place) => (next.intervention = pictures[at].interventions[place]));
+    state.next.forEach((next, place) => {
+      next.intervention = pictures[at].interventions[place];
+      next.isReceiverDown = next.intervention?.type === "deliver" && state.panels[next.intervention.to]?.down;
+    });
   });
   run.states.unshift(...known.slice(0, from));
   markRepetitions(run.states, numbers.numbers);

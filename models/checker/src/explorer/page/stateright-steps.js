@@ -1,7 +1,7 @@
 // Builds the steps that Stateright's page lists, from a run of Quorate's server.
 
-import { writeRun } from "./address.js";
-import { STANDINGS, mainViolation, makesProgress, remarkOn } from "./findings.js";
+import { fragmentWith } from "./address.js";
+import { STANDINGS, isSafety, makesProgress, rankedViolations, remarkOn } from "./findings.js";
 
 /**
  * The fields that Stateright's template reads.
@@ -24,7 +24,7 @@ import { STANDINGS, mainViolation, makesProgress, remarkOn } from "./findings.js
  * @param {import("./address.js").RunNumbers} run
  * @param {number} offset
  */
-export const fragmentWithOffset = (run, offset) => `#/steps/${writeRun(run)}${offset ? `${run.cycle == null ? "?" : "&"}offset=${offset}` : ""}`;
+export const fragmentWithOffset = (run, offset) => fragmentWith(run, { offset: offset || null });
 
 /**
  * @param {string} action
@@ -51,15 +51,14 @@ function newStep(action, numbers) {
  * The mark of a step that begins or ends a counterexample's cycle, or that completes a violation.
  * @param {Run} run
  * @param {Subject} subject
+ * @param {Violation | undefined} violation
  * @param {number} at
  */
-function markOf(run, subject, at) {
-  const violation = mainViolation(run, subject);
+function markOf(run, subject, violation, at) {
   if (!violation) return "";
-  const { title, kind } = subject.claims[violation.claim];
-  const isSafety = ["always", "every step", "stays reachable"].includes(kind);
+  const { title } = subject.claims[violation.claim];
   const isLast = at === violation.step;
-  if (isSafety) return isLast ? ` ✗ violates “${title}”` : "";
+  if (isSafety(subject.claims[violation.claim])) return isLast ? ` ✗ violates “${title}”` : "";
   const violating = `, violating “${title}”`;
   if (run.cycle == null) return isLast ? ` ⚠ the deadline has passed${violating}` : "";
   if (at === run.cycle) return ` ⟳ ${isLast ? "the run stays here forever" : "the cycle starts here"}${violating}`;
@@ -87,9 +86,10 @@ function choicesAfter(state, numbers) {
 export function stepsOf(run, numbers, subject) {
   const first = { ...newStep("Pre-init", []), state: "No state selected" };
   first.nextSteps = Array.from({ length: run.initial_states }, (_, start) => newStep(`Init ${start}`, [start]));
+  const violation = rankedViolations(run, subject, numbers.property).at(0);
   const steps = run.states.map((state, at) => {
     const taken = numbers.numbers.slice(0, at + 1);
-    const step = newStep((state.action?.words ?? `Init ${taken[0]}`) + markOf(run, subject, at), taken);
+    const step = newStep((state.action?.words ?? `Init ${taken[0]}`) + markOf(run, subject, violation, at), taken);
     step.nextSteps = choicesAfter(state, taken);
     step.properties = state.claims.map(({ standing, words }, claim) =>
       ({ icon: STANDINGS[standing][0], summary: `${words}: `, expectation: "", name: subject.claims[claim].title }));

@@ -1,13 +1,13 @@
 // Fills Stateright's page from Quorate's server. This code runs before Stateright's own script, whose
 // requests it suppresses. Alone, that script says that a property holds whenever it has no run for it.
 
-import { runOfFragment, selectionOf, writeRun } from "./address.js";
+import { fragmentOfEvidence, fragmentWith, runOfFragment, selectionOf } from "./address.js";
 import { showCards } from "./cards.js";
-import { $, attempt, complain, fill, h, isRepeatedClick, newTickets, reveal, showLoading } from "./dom.js";
-import { explanationOf, mainViolation, showNotation, showQualifications } from "./findings.js";
+import { $, afterClick, attempt, complain, fill, h, newTickets, reveal, showLoading } from "./dom.js";
+import { explanationOf, isSafety, rankedViolations, showNotation, showQualifications } from "./findings.js";
 import { pinNames } from "./lanes.js";
 import { showLogs } from "./logs.js";
-import { apiUrl, ask, fetchDiagram, fetchRun, nameModel, refuseAddress, runUrl, sharedStates } from "./source.js";
+import { apiUrl, ask, fetchDiagram, fetchRun, nameModel, refuseAddress, runUrl, sharedStates, untilNextPoll } from "./source.js";
 import { fragmentWithOffset, stepsOf } from "./stateright-steps.js";
 
 /** @typedef {import("./address.js").RunNumbers} RunNumbers */
@@ -15,8 +15,6 @@ import { fragmentWithOffset, stepsOf } from "./stateright-steps.js";
 
 const INITIAL = "#/steps/0";
 const DIAGRAM_WIDTH = 760;
-/** The milliseconds between two requests for the status, during a search and otherwise. */
-const [POLL_RUNNING, POLL_IDLE] = [250, 3000];
 /** @type {Record<string, number>} The steps by which Stateright's keys move back. */
 const KEYS = { ArrowUp: 1, k: 1, ArrowDown: -1, j: -1 };
 
@@ -27,6 +25,8 @@ const [loads, polls, selections] = [newTickets(), newTickets(), newTickets()];
 
 /** @type {Subject} */
 let subject;
+/** False at first, and after an error. The server may then be another one, with other verdicts. */
+let isConnected = false;
 /** @type {StatusResponse | null} */
 let latest = null;
 /** @type {{ numbers: RunNumbers, run: Run, steps: Step[], diagram: string | null } | null} The run on the page. */
@@ -36,28 +36,37 @@ let mayOpenRun = location.hash === "";
 
 /** The run of the address, and the number of steps from the selected state to its end. */
 function readAddress() {
-  const { numbers, cycle } = runOfFragment(location.hash);
+  const { numbers, cycle, property } = runOfFragment(location.hash);
   const given = Number(new URLSearchParams(location.hash.split("?")[1]).get("offset")) || 0;
   const offset = /^#\/steps\/?(\?|$)/.test(location.hash) ? 1 : Math.max(0, Math.min(given, numbers.length));
-  return { numbers: { numbers, cycle }, offset };
+  return { numbers: { numbers, cycle, property }, offset };
 }
 
 /** The index of the selected state, which is -1 for "Pre-init". */
 const selectedStep = () => readAddress().numbers.numbers.length - 1 - readAddress().offset;
-const isShown = () => shown != null && writeRun(shown.numbers) === writeRun(readAddress().numbers);
+const isShown = () => shown != null && fragmentWith(shown.numbers) === fragmentWith(readAddress().numbers);
 const diagramBox = () => /** @type {HTMLElement} */ (document.querySelector(".hscroll"));
+const pathList = () => /** @type {HTMLElement} */ (document.querySelector(".path-list"));
 
 /** Shows what the address names. The last navigation wins. */
 async function showAddress() {
   const isLatest = loads();
   try {
+    if (!isConnected) {
+      subject = await ask(apiUrl("subject", selection()));
+      isConnected = true;
+      showNotation(subject);
+      await poll();
+      if (!isLatest()) return;
+    }
     if (!isShown()) {
       showLoading(true);
       const { numbers } = readAddress();
       const known = shown ? sharedStates(shown.run, shown.numbers, numbers.numbers) : [];
       const run = await fetchRun(selection(), numbers, known);
       if (!isLatest()) return;
-      shown = { numbers, run, steps: stepsOf(run, numbers, subject), diagram: null };
+      // The old diagram stays until the new one arrives, so that its box keeps its scrolling.
+      shown = { numbers, run, steps: stepsOf(run, numbers, subject), diagram: shown?.diagram ?? null };
       app().farthestStep(shown.steps.at(-1));
       showStatus();
       attempt(draw)();
@@ -66,16 +75,31 @@ async function showAddress() {
     complain(null);
     document.querySelector("main")?.removeAttribute("hidden");
     showSelected();
+    revealStep();
+    document.querySelector(".main-flex-left > ul:last-child")?.scrollTo(0, 0);
   } catch (error) {
     if (isLatest()) refuse(error);
   }
 }
 
-/** @param {unknown} error The page must not show another run than its address names. */
+/**
+ * The page must show neither another run than its address names, nor the verdicts of a server that has stopped.
+ * @param {unknown} error
+ */
 function refuse(error) {
+  loads();
+  polls();
+  isConnected = false;
+  shown = null;
+  latest = null;
   showLoading(false);
   refuseAddress(error);
   document.querySelector("main")?.setAttribute("hidden", "");
+}
+
+function revealStep() {
+  const selected = pathList().querySelector(".is-selected-state");
+  if (selected) reveal(pathList(), selected, 20);
 }
 
 /** Fetches the diagram of the whole run, which all of its steps share. */
@@ -83,6 +107,7 @@ async function draw() {
   const drawn = shown;
   if (!drawn) return;
   drawn.diagram = await fetchDiagram(selection(), drawn.numbers, { width: DIAGRAM_WIDTH, colours: "dark" });
+  await afterClick();
   if (drawn === shown && isShown()) showSelected();
 }
 
@@ -109,10 +134,11 @@ function showSelected() {
 
 function showViolation() {
   if (!shown || !isShown()) return;
-  const violation = mainViolation(shown.run, subject);
-  const isReached = violation && selectedStep() >= (shown.run.cycle ?? violation.step);
+  const violation = rankedViolations(shown.run, subject, shown.numbers.property).at(0);
+  const cycle = violation && !isSafety(subject.claims[violation.claim]) ? shown.run.cycle : null;
+  const isReached = violation && selectedStep() >= (cycle ?? violation.step);
   fill($("violated"), isReached && `✗ This run violates “${subject.claims[violation.claim].title}”.`);
-  fill($("explanation"), isReached && explanationOf(violation, shown.numbers, latest?.search ?? null));
+  fill($("explanation"), isReached && explanationOf(violation, shown.numbers, latest?.search ?? null, subject));
 }
 
 /** @param {number} at */
@@ -154,7 +180,7 @@ function moveBack(steps) {
 function showStatus() {
   const response = latest;
   if (!response) return;
-  /** @type {{ properties: { expectation: string, summary: string, name: string }[] }} */
+  /** @type {{ properties: { expectation: string, summary: string, name: string, discoveryPath?: string }[] }} */
   const status = new (Reflect.get(window, "Status"))(response);
   status.properties.forEach((property, place) => {
     const claim = response.claims[place];
@@ -163,6 +189,7 @@ function showStatus() {
     const isExempt = response.search.verdicts[claim]?.holds && shown?.run.states.at(-1)?.claims[claim].standing === "exempt";
     const verdict = response.verdicts[place];
     property.summary = isExempt ? `– Does not apply to this run. ${verdict.replace("✓ ", "Otherwise: ")}: ` : `${verdict}: `;
+    property.discoveryPath &&= fragmentOfEvidence(property.discoveryPath, claim).replace("#/steps/", "");
     if (reasons.length) property.name += ` (${reasons.join("; ").replace(/\.$/, "")})`;
   });
   const isLiveness = (/** @type {{ expectation: string }} */ it) => Number(it.expectation === "Eventually");
@@ -182,20 +209,22 @@ async function poll() {
   try {
     response = await ask(`/.status?${selection()}`);
   } catch (error) {
-    return refuse(error);
+    if (isLatest()) refuse(error);
+    return;
   }
+  await afterClick();
   if (!isLatest()) return;
-  // Showing an equal status again would replace the links under the mouse.
+  // Showing an equal status again would take the focus from its link.
   if (JSON.stringify(latest) !== JSON.stringify(response)) {
     latest = response;
     showStatus();
   }
-  if (response.opens != null && mayOpenRun) location.hash = `#/steps/${response.opens}`;
-  setTimeout(() => isLatest() && poll(), response.is_running ? POLL_RUNNING : POLL_IDLE);
+  if (response.opens != null && mayOpenRun) location.hash = fragmentOfEvidence(response.opens, response.search.claim);
+  untilNextPoll(response.is_running).then(() => (isLatest() ? poll() : undefined));
 }
 
 function addElements() {
-  const parts = ["violated", "explanation", "logs", "events", "notation", "panels", "surroundings"];
+  const parts = ["violated", "explanation", "events", "logs", "panels", "surroundings", "notation"];
   diagramBox().before(h("div", { id: "current", hidden: true }, parts.map((id) => h("div", { id, class: id === "notation" && "why" }))));
   document.querySelector("header")?.append(h("p", { id: "loading", role: "status", hidden: true }, "Loading …"));
   document.querySelector("header")?.after(h("p", { id: "error", role: "alert", hidden: true }));
@@ -203,7 +232,9 @@ function addElements() {
   document.head.append(h("link", { rel: "icon", href: "data:," }));
   document.querySelector("h1 a")?.setAttribute("href", INITIAL);
   // The diagram counts only the steps after "Init".
-  document.querySelector("ol.path-list")?.setAttribute("start", "-1");
+  pathList().setAttribute("start", "-1");
+  // The verdicts of a search take space from the list.
+  new ResizeObserver(revealStep).observe(pathList());
 }
 
 function handleInput() {
@@ -213,8 +244,10 @@ function handleInput() {
     if (!KEYS[event.key] || event.ctrlKey || event.altKey || event.metaKey) return true;
     moveBack(KEYS[event.key]);
   };
+  // Chromium does not follow a link on a quick second click, although the link is another one by then.
   addEventListener("click", (event) => {
-    if (isRepeatedClick(event) && /** @type {Element} */ (event.target).closest("a")) event.preventDefault();
+    const fragment = /** @type {Element} */ (event.target).closest("a[href^='#']")?.getAttribute("href");
+    if (fragment && event.detail > 1) location.hash = fragment;
   });
   Reflect.set(window, "runToCompletion", attempt(async () => {
     await ask(apiUrl("search", selection()), "POST");
@@ -228,17 +261,15 @@ async function start() {
   handleInput();
   try {
     await nameModel();
-    subject = await ask(apiUrl("subject", selection()));
   } catch (error) {
     return refuse(error);
   }
-  showNotation(subject);
   if (location.hash === "") history.replaceState(null, "", INITIAL);
   addEventListener("hashchange", () => {
     mayOpenRun = false;
     showAddress();
   });
-  await Promise.all([showAddress(), poll()]);
+  await showAddress();
 }
 
 const plainFetch = window.fetch.bind(window);

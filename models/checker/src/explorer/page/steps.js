@@ -2,7 +2,7 @@
 
 import { fragmentOf } from "./address.js";
 import { $, fill, h, refill, reveal, setAvailable } from "./dom.js";
-import { mainViolation } from "./findings.js";
+import { rankedViolations } from "./findings.js";
 import { move, visit } from "./navigation.js";
 import { currentState, lastStep, page, subscribe } from "./store.js";
 import { isInTour, turnTour } from "./tour.js";
@@ -12,7 +12,7 @@ import { isInTour, turnTour } from "./tour.js";
  * @param {number} at
  */
 function stepItem(state, at) {
-  const violation = mainViolation(page.run, page.subject);
+  const violation = rankedViolations(page.run, page.subject, page.property).at(0);
   const ending = violation?.step === at && h("span", { class: "ending" }, `✗ violates “${page.subject.claims[violation.claim].title}”`);
   const button = h("button", { "data-at": at, "data-key": at, onclick: () => move(at) },
     h("span", { class: "number" }, at > 0 && String(at)),

@@ -12,6 +12,8 @@ export const page = {
   run: /** @type {Run} */ ({ states: [], initial_states: 0 }),
   numbers: [0],
   cycle: /** @type {number | null} */ (null),
+  /** The position of the property whose counterexample or example the user has opened. */
+  property: /** @type {number | null} */ (null),
   /** The number of steps before the state that is shown. */
   at: 0,
   /** The bounds that disable an action in that state. Null until the server has responded. */
@@ -26,7 +28,7 @@ export const previousState = () => (page.at ? page.run.states[page.at - 1] : nul
 export const lastStep = () => page.numbers.length - 1;
 export const isOpen = () => page.selection != null && page.run.states.length > 0;
 
-/** @typedef {"front" | "subject" | "run" | "step" | "bounds" | "search" | "user"} Topic */
+/** @typedef {"front" | "error" | "subject" | "run" | "step" | "bounds" | "search" | "user"} Topic */
 
 const events = new EventTarget();
 

@@ -10,8 +10,9 @@ use stateright::{Model, Path};
 
 use super::diagram::sequence;
 use super::reading::{Action, Actor, Envelope, ReadRun, Reader, Removed, State, Text, actor_name};
-use crate::properties::{Checkable, Run};
+use crate::properties::{Checkable, Property, Run};
 use crate::reports::changes::changed_fields;
+use crate::reports::facts;
 use crate::reports::report::{RunReport, StepReport};
 use crate::reports::run::BECOMES;
 use crate::reports::shown::{
@@ -498,13 +499,19 @@ fn card(name: String, actor: &Actor) -> Panel {
                 None => timer.to_string(),
             },
         );
-    let choices = actor.choices.iter().map(Text::to_string);
-    let choices = choices.map(|choice| match choice.strip_suffix(": [()]") {
-        Some(name) => format!("when its {} completes", name.trim_matches('"')),
-        None => choice,
-    });
-    let choices = choices.collect_vec();
-    for (name, values) in [("timers", timers.collect()), ("random choices", choices)] {
+    let (mut pending, mut choices) = (Vec::new(), Vec::new());
+    for choice in actor.choices.iter().map(Text::to_string) {
+        // A choice of `()` leaves only its moment open, as the end of a sync does.
+        match choice.strip_suffix(": [()]") {
+            Some(name) => pending.push(name.trim_matches('"').to_owned()),
+            None => choices.push(choice),
+        }
+    }
+    for (name, values) in [
+        ("timers", timers.collect()),
+        ("pending", pending),
+        ("random choices", choices),
+    ] {
         if !values.is_empty() {
             panel = panel.with(Fact::new(name, values));
         }
@@ -577,11 +584,17 @@ impl<M: Checkable> Shows<M> for ActorView<M> {
         (self.reader.exceeds_bounds)(model, state, action)
     }
 
-    fn explain(&self, run: &Run<M>, property: &str) -> Vec<String> {
-        match &self.explain {
-            Some(explain) => explain(self, property, run),
-            None => Vec::new(),
+    fn explain(&self, model: &M, run: &Run<M>, property: &Property<M>) -> Vec<String> {
+        // A run that has missed a deadline is finite, so it may still reach the goal.
+        let is_late = property.condition.is_liveness() && run.cycle.is_none();
+        let mut lines = Vec::new();
+        if !is_late {
+            lines = facts::of(model, property, run, &self.describe(model, run));
         }
+        if let Some(explain) = &self.explain {
+            lines.extend(explain(self, property.name, run));
+        }
+        lines
     }
 
     fn is_overdue(&self, model: &M, state: &M::State, property: &str) -> bool {

@@ -8,8 +8,10 @@ use std::fmt::{self, Debug, Display};
 use serde::Serialize;
 use stateright::Model;
 
+use super::facts;
+use super::run::RunReport;
 use super::words::{Part, Tree, clauses};
-use crate::properties::Run;
+use crate::properties::{Property, Run};
 
 mod scene;
 
@@ -74,10 +76,10 @@ pub trait Shows<M: Model<State: Debug, Action: Debug>>: Send + Sync + 'static {
         false
     }
 
-    /// Says in sentences how `run` violates the named property.
+    /// Says how `run` violates `property`, in the lines that a report prints below the run.
     #[doc(hidden)]
-    fn explain(&self, _run: &Run<M>, _property: &str) -> Vec<String> {
-        Vec::new()
+    fn explain(&self, model: &M, run: &Run<M>, property: &Property<M>) -> Vec<String> {
+        facts::of(model, property, run, &RunReport::of(model, run))
     }
 
     /// Draws a run as an SVG sequence diagram that is about `_width` pixels wide.
