@@ -123,6 +123,15 @@ fn a_counterexample_has_the_memory_of_a_crashed_actor_if_the_property_can_read_i
 }
 
 #[test]
+fn draw_takes_a_run_with_the_property_and_the_step_of_a_pages_url() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let (run, path) = ("0/0?property=1&at=0", file.path().to_str().unwrap());
+    let check = ModelCheck::new(upload(ORDERED, true));
+    let status = check.main_with_args(["model", "draw", "--run", run, "--svg", path]);
+    assert_eq!(status, ExitCode::SUCCESS);
+}
+
+#[test]
 fn actors_with_the_same_name_are_numbered_and_given_names_take_precedence() {
     let check = ModelCheck::new(register(ORDERED, 1, true)).actor_names(["primary"]);
     let shown = Shown::of(check, |s| s.history.serialized_history().is_none());

@@ -127,10 +127,16 @@ impl FromStr for RunNumbers {
 
     fn from_str(text: &str) -> Result<Self, NoSuchRun> {
         let no_run = || NoSuchRun::Text(text.to_owned());
-        let (numbers, cycle) = match text.split_once("?cycle=") {
-            Some((numbers, cycle)) => (numbers, Some(cycle.parse().map_err(|_| no_run())?)),
-            None => (text, None),
-        };
+        let (numbers, query) = text.split_once('?').unwrap_or((text, ""));
+        let mut cycle = None;
+        for pair in query.split_terminator('&') {
+            match pair.split_once('=') {
+                Some(("cycle", begins)) => cycle = Some(begins.parse().map_err(|_| no_run())?),
+                // A page's URL also says what the page shows of the run.
+                Some(("property" | "at" | "offset", _)) => {}
+                _ => return Err(no_run()),
+            }
+        }
         let numbers = numbers
             .split('/')
             .map(|number| number.parse().map_err(|_| no_run()));
