@@ -2,6 +2,7 @@
 
 use std::fmt::{self, Debug};
 use std::process::ExitCode;
+use std::sync::Arc;
 
 use quorate_checker::report::{Outcome, RunReport};
 use quorate_checker::sequence::{Beat, Sequence, TurningPoint};
@@ -9,7 +10,8 @@ use quorate_checker::shown::Colours;
 use quorate_checker::{Checkable, Condition, ModelCheck, Property};
 use quorate_test_support::Text;
 use stateright::Expectation::Eventually;
-use stateright::actor::{ActorModel, LossyNetwork, Network};
+use stateright::Model;
+use stateright::actor::{ActorModel, ActorModelState, LossyNetwork, Network};
 
 use crate::actors::*;
 use crate::scripted::addressed;
@@ -99,6 +101,34 @@ fn a_state_has_a_line_for_each_actor_and_each_link() {
             .svg
             .assert_contains_all(&["Ack ⇢ client", ">crashes<"]);
     }
+}
+
+#[test]
+fn a_counterexample_has_the_memory_of_a_crashed_actor_if_the_property_can_read_it() {
+    let model = upload(ORDERED, false).max_crashes(1);
+    let initial = Arc::clone(&model.init_states()[0].actor_states[1]);
+    let own = Arc::clone(&initial);
+    let invariant = Condition::always(move |_, it: &ActorModelState<Peer>| {
+        !it.crashed[1] || it.actor_states[1] == own
+    });
+    let report = ModelCheck::new(model)
+        .property(Property::holds("invariant", invariant))
+        .every_change("step", move |_, new| *new != *initial)
+        .check();
+    let memory = "The property sees the state that server had before its crash: 7.";
+    for name in ["invariant", "step"] {
+        let reason = &property(&report, name).reason;
+        assert_eq!(reason.last().map(String::as_str), Some(memory), "{name}");
+    }
+}
+
+#[test]
+fn draw_takes_a_run_with_the_property_and_the_step_of_a_pages_url() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let (run, path) = ("0/0?property=1&at=0", file.path().to_str().unwrap());
+    let check = ModelCheck::new(upload(ORDERED, true));
+    let status = check.main_with_args(["model", "draw", "--run", run, "--svg", path]);
+    assert_eq!(status, ExitCode::SUCCESS);
 }
 
 #[test]
