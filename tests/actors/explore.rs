@@ -64,9 +64,7 @@ fn the_list_of_actions_skips_two_numbers_for_the_entries_that_are_not_steps() {
     let mut server = start("explore 2pc --participants 1 --address 127.0.0.1:0");
     let host = server.announced_host();
     assert!(http::get(&host, "/").contains(r#"<ol class="path-list""#));
-    assert!(
-        http::get(&host, "/app.js").contains(r#"("ol.path-list")?.setAttribute("start", "-1")"#)
-    );
+    assert!(http::get(&host, "/app.js").contains(r#"pathList().setAttribute("start", "-1")"#));
 }
 
 fn assert_shows_an_example_during_its_search(model: &str) {

@@ -453,8 +453,7 @@ fn a_sample_names_the_expectations_and_quantiles_that_it_does_not_test() {
     let check = ModelCheck::new(relay().max_crashes(1))
         .property(fails)
         .partial_synchrony()
-        .timed_from_start()
-        .assume_no_transient_faults();
+        .timed_from_start();
     let goal = some_actor_finishes().quantile(99.5, milliseconds(20));
     let mut settings = settings([1, 600], &[]).with_percent(99.0);
     settings.property = vec![GOAL.to_owned()];
@@ -468,7 +467,7 @@ fn a_sample_names_the_expectations_and_quantiles_that_it_does_not_test() {
             &format!("“{GOAL}” fails"),
             "--percent replaces",
             "beyond the horizon",
-            "`max_crashes`",
+            "restarts, which timed runs lack",
         ]);
     let error = sample(some_actor_finishes().tolerating(1, 0..0)).unwrap_err();
     error.0.assert_contains("names no actor");

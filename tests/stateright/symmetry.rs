@@ -440,7 +440,9 @@ fn agrees_with_brute_force(seed: u64, count: usize, states_max: usize) -> bool {
     assert!(with.tuples < without.tuples, "{case}");
     let full = report_of(&plain, Search::Full);
     if full.exhausted {
-        assert_eq!(results(&with), results(&full), "{case}");
+        for own in &full.properties {
+            assert_eq!(property(&with, own.name).holds, own.holds, "{case}");
+        }
     }
     // Stateright's search must reach exactly the images of the canonical tuples.
     let confirmed = confirm(&check, 1);

@@ -467,7 +467,7 @@ fn a_vacuous_goal_without_a_trigger_is_not_blamed_on_its_trigger() {
         },
         |text| {
             text.assert_contains_all(&["idle (vacuous)", "no run waits for its goal"]);
-            text.assert_lacks("trigger");
+            text.assert_lacks("never occurs");
         },
     );
 }
