@@ -74,8 +74,10 @@ fn run_of(address: &str) -> Result<String> {
 
 /// The expected violations of an instance that have a counterexample.
 fn limits(entry: &dyn Entry, instance: &str, names: &[&'static str]) -> Result<Vec<Reported>> {
-    let mut settings = Settings::default();
-    settings.properties = Some(names);
+    let settings = Settings {
+        properties: Some(names),
+        ..Settings::default()
+    };
     let report = entry.check(instance, &no_flags(entry), &settings)?;
     let mut all = Vec::new();
     for property in report.properties {
