@@ -23,6 +23,15 @@ fn the_list_has_the_default_size_first_and_each_check_of_the_default_run_once() 
         for command in &all {
             let is_own = command.split(' ').nth(1) == Some(name);
             let count = own.iter().filter(|it| *it == command).count();
+            // The default size may stand for a check that differs only by its early safety.
+            let flags = command.split_once(&format!("check {name} ")).map(|it| it.1);
+            if count == 0
+                && let Some(flags) = flags.and_then(|it| it.strip_suffix(" --early-safety"))
+            {
+                let default = model.at("--lost-writes=none");
+                assert_eq!(model.at(flags).parameters(), default.parameters());
+                continue;
+            }
             assert_eq!(count, usize::from(is_own), "{name}: {command}");
         }
         let (_, disks) = own[0].split_once(&format!("check {name} ")).unwrap();

@@ -68,7 +68,8 @@ fn lease(model: impl FnOnce(Scripts) -> Scripts) -> ModelCheck<Scripts> {
 
 #[test]
 fn a_timed_model_with_faults_is_undecided_until_the_user_gives_them_up() {
-    let faults: [(&str, fn(Scripts) -> Scripts); 3] = [
+    type Add = fn(Scripts) -> Scripts;
+    let faults: [(&str, Add); 3] = [
         ("lost messages", |it| it.lossy_network(LossyNetwork::Yes)),
         ("restarts", |it| it.max_crashes(1)),
         ("duplicated messages", |it| {

@@ -158,6 +158,7 @@ fn row(own: &Row) -> entry::Row {
             _ => own.seconds,
         },
         starts_first: own.starts_first,
+        is_in_default_size: own.is_in_default_size,
         ..entry::Row::of(&Vec::from_iter(command.split(' ')))
     }
 }

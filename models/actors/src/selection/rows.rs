@@ -69,6 +69,8 @@ pub struct Row {
     pub(super) seconds: f32,
     /// Whether the check starts first, because the summary's first lines wait for it.
     pub(super) starts_first: bool,
+    /// Whether the search of the default size includes this one.
+    pub(super) is_in_default_size: bool,
 }
 
 /// How a [`Row`] checks its model.
@@ -102,6 +104,7 @@ impl Rows {
             features: None,
             seconds,
             starts_first: false,
+            is_in_default_size: false,
         }
     }
 
@@ -183,6 +186,13 @@ impl Row {
     pub(crate) fn first(self) -> Self {
         Self {
             starts_first: true,
+            ..self
+        }
+    }
+
+    pub(crate) fn in_default_size(self) -> Self {
+        Self {
+            is_in_default_size: true,
             ..self
         }
     }

@@ -17,6 +17,8 @@ pub struct Row {
     pub rank: f32,
     /// Whether the default run begins with this check, because its first sentences wait for it.
     pub starts_first: bool,
+    /// Whether the search of the default size includes this one, so that `check MODEL` omits it.
+    pub is_in_default_size: bool,
 }
 
 impl Row {
@@ -28,6 +30,7 @@ impl Row {
             seconds: None,
             rank: 1.0,
             starts_first: false,
+            is_in_default_size: false,
         }
     }
 
@@ -108,6 +111,19 @@ impl Checks {
     /// Whether one report says everything.
     pub(crate) fn is_single(&self) -> bool {
         self.rows.len() == 1 && self.rows == self.reported && self.summary.lines.is_empty()
+    }
+
+    /// Lets the search of the default size stand for the checks that it includes.
+    pub(crate) fn without_repetitions(&self) -> Self {
+        let mut checks = self.clone();
+        if let Some(main) = self.reported.first() {
+            checks.rows.retain(|row| !row.is_in_default_size);
+            let rows = checks.summary.lines.iter_mut().flat_map(|it| &mut it.rows);
+            for row in rows.filter(|row| row.is_in_default_size) {
+                row.clone_from(main);
+            }
+        }
+        checks
     }
 
     /// Adds `flags` to each exhaustive search that lacks them.

@@ -33,7 +33,10 @@ fn summary() -> Section {
             Line::holds(
                 "Liveness: a new command is applied within {time}, even if only 2 servers run. To \
                  keep this check small, faults occur only in the first 2 terms.",
-                [ROWS.search(sizes::ONE_COMMAND, 9.0).first()],
+                [ROWS
+                    .search(sizes::ONE_COMMAND, 9.0)
+                    .first()
+                    .in_default_size()],
             ),
             Line::holds(
                 "In a smaller model, Stateright's checker confirms safety and that a leader is \

@@ -30,7 +30,7 @@ pub fn run(
     entry: &'static dyn Entry,
     checks: &Checks,
 ) -> Result<Outcome, UsageError> {
-    let options = &invocation.options;
+    let (options, checks) = (&invocation.options, &checks.without_repetitions());
     if let Some(source) = checks.source {
         for row in &checks.rows {
             validate(&invocation.line, row).map_err(|why| {

@@ -28,6 +28,9 @@ struct Orbit {
     swapped: Vec<u32>,
 }
 
+/// The orbit of each value that some thread has met.
+type SharedOrbits = HashMap<(Part, Id), Arc<Orbit>>;
+
 #[derive(Clone, Copy)]
 struct Member {
     id: Id,
@@ -52,7 +55,7 @@ pub struct Orbits {
     swapped: Vec<u32>,
     /// The cached results of `Group::representatives`.
     representatives: HashMap<Swaps, Arc<[Permutation]>>,
-    shared: Arc<Mutex<HashMap<(Part, Id), Arc<Orbit>>>>,
+    shared: Arc<Mutex<SharedOrbits>>,
 }
 
 #[inline]
