@@ -427,7 +427,11 @@ fn many_random_models_have_the_same_results_with_and_without_symmetry() {
 /// it was small enough for that.
 fn agrees_with_brute_force(seed: u64, count: usize, states_max: usize) -> bool {
     let case = format!("seed {seed} with {count} actors");
-    let rules = random_rules(&mut fastrand::Rng::with_seed(seed));
+    let mut rules = random_rules(&mut fastrand::Rng::with_seed(seed));
+    // Five timers that run forever would have too many zones.
+    for ((_, on), does) in &mut rules {
+        does.retain(|it| count <= 3 || *on == On::Start || !matches!(it, Do::Set(..)));
+    }
     let check = with_properties(peers(count, rules).max_crashes(0)).stop_early(false);
     let check = check.partial_synchrony().interchangeable(0..count);
     let plain = check.clone().without_symmetry().state_limit(states_max);
