@@ -10,7 +10,7 @@ use quorate_checker::{
     Condition, Liveness, ModelCheck, Property, Settings, Walks, actors, explore, simulate,
 };
 use quorate_test_support::{Text, output_of_test, with_captured_output};
-use stateright::actor::{Actor, ActorModel, Id, Out};
+use stateright::actor::{Actor, ActorModel, Envelope, Id, Network, Out};
 
 use crate::durations::GOAL;
 use crate::panic_of;
@@ -73,7 +73,7 @@ fn the_note_on_a_fallback_blames_the_engine_for_its_panic() {
     assert!(!text.contains("the model panicked"), "{text}");
 }
 
-/// Counts its timeouts, and panics at the third.
+/// Counts its timeouts, and panics at the third, or at any message.
 #[derive(Clone)]
 struct Fragile;
 
@@ -87,6 +87,10 @@ impl Actor for Fragile {
     fn on_start(&self, _: Id, _: &Option<()>, out: &mut Out<Self>) -> u8 {
         out.set_timer((), Duration::from_millis(1)..Duration::from_millis(2));
         0
+    }
+
+    fn on_msg(&self, _: Id, _: &mut Cow<u8>, _: Id, (): (), _: &mut Out<Self>) {
+        panic!("a message");
     }
 
     fn on_timeout(&self, id: Id, count: &mut Cow<u8>, (): &(), out: &mut Out<Self>) {
@@ -119,6 +123,28 @@ fn a_panic_of_a_handler_is_a_verdict_of_the_search_with_reductions() {
         let report = symmetric.partial_synchrony().interchangeable(0..2).check();
         assert_panics_with_reductions(&report);
         report.symmetry.unwrap().assert_contains("2 permutations");
+    });
+}
+
+#[test]
+fn a_delivery_that_panics_is_reported_although_its_record_would_leave_the_boundary() {
+    with_captured_output(|| {
+        let message = Envelope {
+            src: Id::from(1),
+            dst: Id::from(0),
+            msg: (),
+        };
+        let model = ActorModel::new((), 0_u8)
+            .actor(Fragile)
+            .init_network(Network::new_unordered_duplicating([message]))
+            .record_msg_in(|(), count, _| Some(count + 1))
+            .within_boundary(|(), state| state.history == 0);
+        let check = actors(model).always("any", |_, _| true).ignore_network();
+        let report = check
+            .partial_synchrony()
+            .postpone("timers", |()| true)
+            .check();
+        assert_eq!(report.panic.unwrap().message, "a message");
     });
 }
 

@@ -1,4 +1,5 @@
 use std::borrow::Cow;
+use std::cell::Cell;
 use std::net::{SocketAddr, TcpListener};
 
 use stateright::actor::{Actor, ActorModel, Id, Out, model_timeout};
@@ -6,8 +7,9 @@ use stateright::{Expectation, Model};
 
 use super::site::host_and_port;
 use super::*;
-use crate::families::check::any_model;
+use crate::families::check::{AnyModel, any_model};
 use crate::properties::{Claimed, Condition, Fairness, Property, Run};
+use crate::reports::exhibit::{Found, Watched};
 use crate::search::Settings;
 use crate::search::as_stateright::AsStateright;
 use crate::search::model_stepper::explore;
@@ -450,4 +452,37 @@ fn the_api_tells_runs_searches_beside_and_passes_stateright_on() {
     assert_eq!(get("api/plain/0/0").1["state"], "1");
     let page = get("stateright/").1;
     assert!(page.as_str().expect("text").contains("Stateright Explorer"));
+}
+
+#[test]
+fn a_search_that_has_met_a_panic_publishes_no_early_tick() {
+    struct Fragile;
+
+    impl Actor for Fragile {
+        type Msg = ();
+        type State = ();
+        type Timer = ();
+        type Random = ();
+        type Storage = ();
+
+        fn on_start(&self, _: Id, _: &Option<()>, out: &mut Out<Self>) {
+            out.set_timer((), model_timeout());
+        }
+
+        fn on_timeout(&self, _: Id, _: &mut Cow<'_, ()>, (): &(), _: &mut Out<Self>) {
+            panic!("a timeout");
+        }
+    }
+
+    let check = crate::actors(ActorModel::new((), ()).actor(Fragile)).always("any", |_, ()| true);
+    let has_tick = Cell::new(false);
+    let note = |found: Found| has_tick.update(|it| it || found.verdicts[0].is_some());
+    let found = check.exhibit(None).typed.search(Watched {
+        settings: &Settings::default(),
+        early: Some(&note),
+        worst_case: &|_, _| (),
+    });
+    assert!(found.stopped.as_ref().unwrap().contains("a timeout"));
+    note(found);
+    assert!(!has_tick.get());
 }

@@ -73,6 +73,8 @@ pub fn run(
         watchdog: &watchdog,
         finished: Vec::new(),
         is_over: false,
+        awaited: main.first(),
+        printed: 0,
     };
     watchdog.during(|| {
         for (rows, lanes) in stages {
@@ -85,6 +87,9 @@ pub fn run(
         }
         session.run_rows(deep, 1)
     })?;
+    if options.format == Format::Json {
+        session.print_json();
+    }
     // The reports, the tables and the diagram follow the order of the list.
     let place = |it: &Finished| all.iter().position(|row| row.words == it.row.words);
     session.finished.sort_by_key(place);
@@ -109,6 +114,10 @@ struct Session<'a> {
     finished: Vec<Finished>,
     /// Whether a failure has ended the run.
     is_over: bool,
+    /// The main check, until it has finished. The other lines of JSON wait for its line.
+    awaited: Option<&'a Row>,
+    /// How many of `finished` have their lines of JSON.
+    printed: usize,
 }
 
 impl Session<'_> {
@@ -144,14 +153,32 @@ impl Session<'_> {
         self.is_over = finished.outcome == Outcome::NotAsExpected && finished.label().fails_fast
             || finished.shows_bug() && options.limits.fails_fast;
         if options.format == Format::Json {
-            finished.print_json();
-        } else if finished.outcome != Outcome::AsExpected {
+            return self.add_json(finished);
+        }
+        if finished.outcome != Outcome::AsExpected {
             finished.print_line(line);
             finished.print_in_full(line, false, options.verbose);
         } else if options.verbose || self.checks.reported.is_empty() {
             finished.print_line(line);
         }
         self.finished.push(finished);
+    }
+
+    fn add_json(&mut self, finished: Finished) {
+        match self.awaited.take_if(|main| **main == finished.row) {
+            Some(_) => self.finished.insert(0, finished),
+            None => self.finished.push(finished),
+        }
+        if self.awaited.is_none() {
+            self.print_json();
+        }
+    }
+
+    fn print_json(&mut self) {
+        for finished in &self.finished[self.printed..] {
+            finished.print_json();
+        }
+        self.printed = self.finished.len();
     }
 
     /// `is_whole` says whether every check has run.

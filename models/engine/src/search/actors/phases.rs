@@ -206,6 +206,10 @@ impl Phases<'_, '_> {
         }
         steps.obsolete.check(&mut steps.cache)?;
         steps.cache.group.check()?;
+        // The states behind a panic are unexplored.
+        if self.prefix.witnessed & self.plan.properties.panic != 0 {
+            return Ok(());
+        }
         let is_early = |it: &Method| matches!(it, Method::States | Method::Steps);
         self.complete =
             super::plan::mask(self.plan.methods.iter().positions(is_early)) & !self.plan.throughout;

@@ -105,10 +105,7 @@ impl Space for Steps {
             event,
             outcome,
         } = &self.all[id as usize];
-        let next = || {
-            self.cache
-                .history_after(history, (*from, event.1), &outcome.sent)
-        };
+        let next = || self.cache.history_after(history, (*from, event.1), outcome);
         SmallVec::from([*self.histories.entry((history, id)).or_insert_with(next)])
     }
 

@@ -147,10 +147,22 @@ impl Cache {
         next
     }
 
+    pub fn is_panic(&self, outcome: &Outcome) -> bool {
+        outcome.violated & self.properties.panic != 0
+    }
+
     /// Returns the value of the model's history variable after one step. In that step, an actor in
-    /// the state `local` handles `input` and sends the messages `sent`.
-    pub fn history_after(&mut self, history: Id, (local, input): (Id, Input), sent: &[Id]) -> Id {
-        let mut has_changed = false;
+    /// the state `local` handles `input`, with this `outcome`.
+    pub fn history_after(
+        &mut self,
+        history: Id,
+        (local, input): (Id, Input),
+        outcome: &Outcome,
+    ) -> Id {
+        if self.is_panic(outcome) {
+            return history;
+        }
+        let (sent, mut has_changed) = (&outcome.sent[..], false);
         let next = Record::all(input, sent).fold(history, |before, record| {
             let after = self.recorded(before, record);
             has_changed |= after != before;

@@ -275,6 +275,10 @@ impl Cache {
         if open == 0 && own.0 {
             return own;
         }
+        let state = (tuple[HISTORY], locals(tuple), envelopes, down, open);
+        if self.comparisons.includes(&state) {
+            return own;
+        }
         let fixed_by = self.fixing_tuple(tuple, down);
         let fixed_by = self.fixing_envelopes(fixed_by, envelopes);
         let permutations = if own.0 {
@@ -291,6 +295,14 @@ impl Cache {
             let down = Vec::from_iter(down.iter().map(|it| self.group.actor(*it, by)));
             let image = self.tuple_image(tuple, by);
             let theirs = self.model.evaluate((&image, &envelopes), &down, open);
+            let compared = (
+                image[HISTORY],
+                locals(&image),
+                &envelopes[..],
+                &down[..],
+                open,
+            );
+            self.comparisons.note(&compared);
             self.refute_properties(own.1 ^ theirs.1, &self.properties.names);
             if own.0 != theirs.0 {
                 self.group
@@ -304,10 +316,14 @@ impl Cache {
     /// must have replaced the state id of each crashed actor with `NONE`.
     pub fn goals(&mut self, running: &[Id]) -> Goals {
         let own = self.model.goals(locals(running));
+        if self.comparisons.includes(&locals(running)) {
+            return own;
+        }
         let fixed_by = self.fixing_tuple(running, &[]);
         for &by in &self.compared(fixed_by)[1..] {
             let image = self.tuple_image(running, by);
             let theirs = self.model.goals(locals(&image));
+            self.comparisons.note(&locals(&image));
             let differing = (own.pending ^ theirs.pending) | (own.idle ^ theirs.idle);
             self.refute_properties(differing, &self.properties.liveness);
         }

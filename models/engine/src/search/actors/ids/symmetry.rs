@@ -9,17 +9,21 @@
 //!   Functions that read a whole state may be checked only on a [sample](COMPARISONS_MAX) of
 //!   states. `ObsoleteMessages::check` covers the predicate that declares messages obsolete.
 
+use std::hash::Hash;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
+use foldhash::HashSet;
 use smallvec::SmallVec;
 
 use super::Cache;
 use super::group::{IDENTITY, Permutation, Swaps};
 use super::table::Id;
 use super::terms::{Input, Outcome, Part, Record, locals};
+use crate::search::FingerprintBits::Bits128;
 use crate::search::distinct::lock;
+use crate::search::fingerprint::{Fingerprint, fingerprint};
 use crate::search::panics::{panic_message, raise_if_own};
 use crate::search::short::sort_short;
 
@@ -34,11 +38,24 @@ const SAMPLE_EVERY: usize = 256;
 /// An actor's step, as `((local state, input), outcome)`.
 pub type KnownStep = ((Id, Input), Option<Arc<Outcome>>);
 
-/// Counts a cache's comparisons of whole states.
+/// A cache's comparisons of whole states.
 #[derive(Default)]
 pub struct Comparisons {
     states: usize,
     images: usize,
+    /// The images that have been compared. A search after stabilisation meets many members of one
+    /// orbit, and would otherwise compare the whole orbit for each of them.
+    compared: HashSet<Fingerprint>,
+}
+
+impl Comparisons {
+    pub fn note(&mut self, image: &impl Hash) {
+        self.compared.insert(fingerprint(image, Bits128));
+    }
+
+    pub fn includes(&self, state: &impl Hash) -> bool {
+        !self.compared.is_empty() && self.compared.contains(&fingerprint(state, Bits128))
+    }
 }
 
 impl Cache {
@@ -106,7 +123,7 @@ impl Cache {
         let mut all = SmallVec::<KnownStep, 6>::new();
         all.push(self.evaluated_step((local, input)));
         // Each image would print the same panic again.
-        if (all[0].1.as_ref()).is_some_and(|it| it.violated & self.properties.panic != 0) {
+        if (all[0].1.as_ref()).is_some_and(|it| self.is_panic(it)) {
             return all;
         }
         let fixed_by = self.fixing_step(local, input);

@@ -388,7 +388,7 @@ impl Configurations {
             }
         }
         let (outcome, actors) = (self.cache.step(local, input)?, (self.width - LOCALS) as u32);
-        self.has_panicked |= outcome.violated & self.cache.properties.panic != 0;
+        self.has_panicked |= self.cache.is_panic(&outcome);
         // The search drops a message in flight if it expects the receiver to ignore that message
         // forever. Record this step, so that `ObsoleteMessages::check` can verify that the actor
         // still ignores such messages afterwards. Timeouts need no check, because they fire only
@@ -406,9 +406,7 @@ impl Configurations {
         Some(Step {
             local: outcome.local,
             history: match self.safety {
-                Some(_) => self
-                    .cache
-                    .history_after(history, (local, input), &outcome.sent),
+                Some(_) => self.cache.history_after(history, (local, input), &outcome),
                 None => history,
             },
             sent: self.lists.intern(&sent),
