@@ -5,7 +5,7 @@ import { $, h, refill, svg } from "./dom.js";
 import { makesProgress } from "./findings.js";
 import { ballotOf } from "./logs.js";
 import { describeMessage, drawnMessages, isAbout, linkMenu, messageMenu, openMenu, processMenu } from "./menu.js";
-import { placeMessages, placeProcesses } from "./placement.js";
+import { leastHeight, placeMessages, placeProcesses } from "./placement.js";
 import { announce, currentState, isOpen, page, subscribe } from "./store.js";
 
 /** @typedef {import("./placement.js").Box} Box */
@@ -180,6 +180,7 @@ function showPicture() {
   cluster.hidden = !scene && panels.length < 2;
   $("hint").hidden = cluster.hidden || page.at > 0 || page.tour != null;
   if (cluster.hidden) return;
+  cluster.style.minHeight = `${leastHeight(panels.length, cluster.clientWidth)}px`;
   const boxes = placeProcesses(panels.length, cluster.clientWidth, cluster.clientHeight);
   refill(cluster,
     scene && svg("svg", { role: "group", "aria-label": "Links" }, links(scene, panels, boxes)),

@@ -3,6 +3,8 @@
 /** @typedef {{ x: number, y: number, width: number, height: number }} Box `x` and `y` are its centre. */
 
 export const CHIP_HEIGHT = 24;
+const HEIGHT_MIN = 180;
+const HEIGHT_MAX = 420;
 /** The distances of a message from its link, in order of preference. */
 const LANES = [15, 41, -15];
 
@@ -14,7 +16,8 @@ const LANES = [15, 41, -15];
  * @returns {Box[]}
  */
 export function placeProcesses(total, width, height) {
-  const size = { width: Math.min(150, Math.max(total > 6 ? 84 : 96, width / (total > 4 ? 4.4 : 3.4))), height: 48 };
+  const abreast = total > 8 ? 6.5 : total > 4 ? 4.4 : 3.4;
+  const size = { width: Math.min(150, Math.max(total > 6 ? 84 : 96, width / abreast)), height: 48 };
   const start = total === 2 ? Math.PI : total === 4 ? -0.75 * Math.PI : -Math.PI / 2;
   const angles = Array.from({ length: total }, (_, place) => start + (2 * Math.PI * place) / total);
   /**
@@ -38,6 +41,19 @@ export function placeProcesses(total, width, height) {
  */
 const overlap = (one, other) =>
   Math.abs(one.x - other.x) < (one.width + other.width) / 2 + 2 && Math.abs(one.y - other.y) < (one.height + other.height) / 2 + 2;
+
+/**
+ * The least height of a picture in which no processes overlap, within the limits.
+ * @param {number} total
+ * @param {number} width
+ */
+export function leastHeight(total, width) {
+  for (let height = HEIGHT_MIN; height < HEIGHT_MAX; height += 10) {
+    const boxes = placeProcesses(total, width, height);
+    if (!boxes.some((box, place) => boxes.slice(0, place).some((other) => overlap(box, other)))) return height;
+  }
+  return HEIGHT_MAX;
+}
 
 /**
  * The possible centres of a message: beside its link, from the receiver back to the sender.
