@@ -160,10 +160,6 @@ impl<P: Protocol> Protocol for Mutated<P> {
         P::has_snapshot_chunk(message)
     }
 
-    fn is_rollback_check(message: &P::Message) -> bool {
-        P::is_rollback_check(message)
-    }
-
     fn log_event(output: &P::Output) -> Option<LogEvent> {
         P::log_event(output)
     }

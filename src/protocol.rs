@@ -238,14 +238,6 @@ pub trait Protocol {
         false
     }
 
-    /// Whether `message` only serves to detect a rolled-back disk. A node drops such a message if
-    /// its peer has not offered to understand it. This may change in any release.
-    #[doc(hidden)]
-    fn is_rollback_check(message: &Self::Message) -> bool {
-        let _ = message;
-        false
-    }
-
     /// What an output of a replicated log tells its node. This may change in any release.
     #[doc(hidden)]
     fn log_event(output: &Self::Output) -> Option<LogEvent> {

@@ -37,7 +37,7 @@ pub(crate) const HAS_LAYOUTS: ProcessId = ProcessId(u16::MAX - 3);
 pub(crate) const HAS_LAYOUTS_2: ProcessId = ProcessId(u16::MAX - 5);
 
 /// A reserved node id that means "this node keeps views for ranges", in the same way as
-/// [`HAS_ROSTERS`].
+/// [`HAS_ROSTERS`]. Clients of 0.3.0 need it.
 pub(crate) const HAS_VIEWS: ProcessId = ProcessId(u16::MAX - 4);
 
 /// A reserved request number that marks a response as "access denied". The real request number and

@@ -195,17 +195,10 @@ pub enum Error {
     },
     /// The peer has sent the handshake of a release that cannot share a cluster with this one.
     #[error(
-        "the peer uses the handshake of a release before 0.1.5: to upgrade such a cluster, stop \
+        "the peer uses the handshake of a release before 0.3.0: to upgrade such a cluster, stop \
          all nodes, and then start the new program"
     )]
     TooOld,
-    /// The peer has sent a message in place of its offer, which does not show its release.
-    #[error(
-        "the peer has omitted a part of its handshake. Releases 0.1.5 to 0.1.7 do that once after \
-         broken connections, and then connect normally. If the peer never connects, it has an older \
-         release: to upgrade such a cluster, stop all nodes, and then start the new program"
-    )]
-    NoOffer,
     /// The node's cluster does not support membership changes.
     #[error("node {} belongs to a cluster with fixed members", .node.0)]
     FixedMembers {

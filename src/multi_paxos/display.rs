@@ -40,6 +40,9 @@ impl<M: StateMachine> Debug for Message<M> {
                 "Promise(ballot {ballot}, after slot {after}: {votes:?}, log ends at {last}"
             ),
             Self::Compacted { part, .. } => write!(f, "Compacted(ballot {ballot}, {part:?}"),
+            Self::Accept { .. } if let Some((slot, value)) = self.resent_value() => {
+                write!(f, "Accept(ballot {ballot}, compare slot {slot}: {value:?}")
+            }
             Self::Accept { after, .. } if is_probe(*after) => {
                 write!(f, "Accept(ballot {ballot}, {}", Purpose(*after))
             }

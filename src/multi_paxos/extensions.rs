@@ -27,7 +27,7 @@ pub struct Extensions {
     /// download them.
     pub snapshot_spans: bool,
     /// Stops a server that has proof of a [rolled-back disk](crate::replicated_log::Alarm). A leader
-    /// then sends [reminders](super::Message::Reminder) and
-    /// [fingerprints](super::Message::Fingerprint), so equal commands must have equal encodings.
+    /// then sends [reminders](super::Message::Reminder), and
+    /// [resends values](super::Message::resent_value) for comparison.
     pub rollback_checks: bool,
 }

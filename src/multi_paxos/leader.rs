@@ -33,9 +33,13 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             heard: ProcessSet::default(),
             unanswered: 0,
             transfer: None,
+            paced_heartbeats: 0,
+            compared: ProcessSet::default(),
         });
         self.output(Output::Leads { term: ballot });
-        self.send_fingerprints();
+        for peer in self.peers() {
+            self.resend_unless_large(peer, commit);
+        }
         if adopted.is_empty() {
             return self.send_heartbeats();
         }
@@ -162,6 +166,11 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         response: Message<M>,
     ) {
         let counts = (self.protocol.rules).counts_response(self.state.promised, ballot);
+        if counts
+            && let Message::Accepted { through, .. } | Message::Missing { through, .. } = response
+        {
+            self.resend_to_latecomer(from, through);
+        }
         let (true, Role::Leader(leader)) = (counts, &mut self.state.role) else {
             return;
         };
@@ -178,7 +187,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
                 let skips_slots = is_piped && through >= progress.next;
                 progress.matches_up_to(through, |last| rules.frees_window(last, through));
                 if skips_slots {
-                    self.send_fingerprint(from, through);
+                    self.resend_unless_large(from, through);
                 }
                 match self.learn(through) || is_piped {
                     true => self.send_ahead(from),
@@ -190,7 +199,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
                 let previous = through.clamp(progress.matched, after - 1);
                 progress.next = previous + 1;
                 progress.sending = Sending::Probe;
-                self.send_fingerprint(from, previous);
+                self.resend_unless_large(from, previous);
                 self.send_entries(from);
             }
             Message::Missing { after, .. } => {
@@ -235,7 +244,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             }
         }
         self.check_transfer();
-        self.send_fingerprints();
+        self.resend_with_heartbeats();
         self.send_heartbeats();
         self.probe_stalled_snapshots();
     }

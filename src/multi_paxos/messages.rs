@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{Ballot, Slot, Span};
 use crate::protocol::NUMBER_MAX;
-use crate::replicated_log::probe::KEEP_ALIVE;
-use crate::replicated_log::{self, Batch, Entries, Part, Position, StateMachine};
+use crate::replicated_log::probe::{self, KEEP_ALIVE};
+use crate::replicated_log::{self, Batch, Entries, Entry, Part, Position, StateMachine};
 
 /// A slot beyond the end of every log. A Prepare with `after: NO_VOTES` requests no votes. A
 /// candidate sends such a Prepare to keep an acceptor from campaigning.
@@ -43,7 +43,8 @@ pub enum Message<M: StateMachine> {
     Compacted { ballot: Ballot, part: Part<M> },
     /// Phase 2a: a leader proposes `entries`, starting at slot `after + 1`. `commit` is the
     /// leader's commit index. Without entries, this is a heartbeat or a
-    /// [probe](replicated_log::is_probe).
+    /// [probe](replicated_log::is_probe). A probe with an entry proposes nothing: it
+    /// [resends a value](Message::resent_value).
     Accept {
         ballot: Ballot,
         after: Slot,
@@ -104,8 +105,7 @@ pub enum Message<M: StateMachine> {
     /// A leader tells a follower the last slot that it has acknowledged in this ballot. The follower
     /// does not respond, but [stops](replicated_log::Alarm::Lost) if it has lost that slot.
     Reminder { ballot: Ballot, acknowledged: Slot },
-    /// A leader names its value in `slot` by a hash. The follower does not respond, but
-    /// [stops](replicated_log::Alarm::Contradicted) if it knows that another value was chosen.
+    /// Unused. Leaders of release 0.3.0 send it, and the receiver ignores it.
     Fingerprint {
         ballot: Ballot,
         slot: Slot,
@@ -178,6 +178,18 @@ impl<M: StateMachine> Message<M> {
             }
             _ => None,
         }
+    }
+
+    /// The slot and the value, if this message resends a leader's value for comparison. The follower
+    /// neither accepts the value nor responds, but [stops](replicated_log::Alarm::Contradicted) if
+    /// it knows that another value was chosen.
+    pub fn resent_value(&self) -> Option<(Slot, &Entry<M::Command>)> {
+        let Self::Accept { after, entries, .. } = self else {
+            return None;
+        };
+        let slot = probe::resent_slot(*after)?;
+        let (_, value) = entries.iter().next()?;
+        Some((slot, value))
     }
 
     pub(super) fn probe(ballot: Ballot, after: Slot, round: u64) -> Self {

@@ -63,7 +63,6 @@ pub mod acceptor;
 pub mod candidate;
 mod display;
 pub mod extensions;
-mod fingerprint;
 mod leader;
 pub mod learner;
 mod log;
@@ -165,9 +164,10 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             return self.raise(message.ballot(), alarm);
         }
         match message {
-            Message::RequestPreVote { .. } => {}
+            Message::RequestPreVote { .. } | Message::Fingerprint { .. } => {}
             // `alarm_for` has already checked these.
-            Message::Reminder { .. } | Message::Fingerprint { .. } => {}
+            Message::Reminder { .. } => {}
+            Message::Accept { .. } if message.resent_value().is_some() => {}
             Message::RequestPreVoteHolding { ballot, held } => {
                 self.on_request_pre_vote(from, ballot, held);
             }
@@ -310,13 +310,6 @@ impl<M: StateMachine, R: Rules> Protocol for MultiPaxos<M, R> {
 
     fn has_snapshot_chunk(message: &Message<M>) -> bool {
         matches!(message, Message::Install { .. } | Message::Compacted { .. })
-    }
-
-    fn is_rollback_check(message: &Message<M>) -> bool {
-        matches!(
-            message,
-            Message::Reminder { .. } | Message::Fingerprint { .. }
-        )
     }
 
     fn log_event(output: &Output<M>) -> Option<LogEvent> {

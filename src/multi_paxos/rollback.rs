@@ -4,13 +4,20 @@
 //! its own ballot. A follower therefore compares the values themselves.
 //!
 //! A follower acknowledges its chosen slots without receiving them, so the conflicting values may
-//! never be sent. The leader therefore sends the fingerprint of the last slot that it will not send:
-//! with each periodic heartbeat, and whenever it resumes at the follower's position.
+//! never be sent. The leader therefore resends the last value that it would otherwise skip: after
+//! its election, whenever it resumes at the follower's position, and with its heartbeats.
+//!
+//! The value travels in a probe, which no follower accepts. An ordinary Accept would give it to a
+//! follower that lacks exactly this slot, and so hide a lost vote or a conflict in the slot before.
 
-use super::fingerprint::fingerprint_of;
 use super::{Ballot, Message, Phase, Role, Rules, ServerStep, Slot};
-use crate::protocol::ProcessId;
-use crate::replicated_log::{Alarm, Entries, Entry, Output, StateMachine};
+use crate::protocol::{ProcessId, ProcessSet};
+use crate::replicated_log::{
+    Alarm, Chunk, Entries, Entry, Output, Part, RESENT_BYTES_MAX, StateMachine, probe, size,
+};
+
+/// The average number of bytes that a heartbeat may resend. It keeps an idle cluster's traffic low.
+const BYTES_PER_HEARTBEAT: usize = 256;
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     /// Reminds a follower of its acknowledgement if it lacks a slot that this covers. The leader
@@ -28,27 +35,82 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Names the value that precedes each follower's next heartbeat.
-    pub(super) fn send_fingerprints(&mut self) {
+    /// Resends the value that precedes each follower's next heartbeat. A value that is n times as
+    /// large as a heartbeat's allowance goes with every n-th heartbeat.
+    pub(super) fn resend_with_heartbeats(&mut self) {
+        let mut is_paced = false;
         for peer in self.peers() {
-            if let Role::Leader(leader) = &self.state.role {
-                self.send_fingerprint(peer, leader.progress[peer].next - 1);
+            let Role::Leader(leader) = &self.state.role else {
+                return;
+            };
+            let slot = leader.progress[peer].next - 1;
+            let Some(bytes @ ..=RESENT_BYTES_MAX) = self.resent_bytes(slot) else {
+                continue;
+            };
+            let period = bytes.div_ceil(BYTES_PER_HEARTBEAT).max(1);
+            is_paced |= period > 1;
+            if (leader.paced_heartbeats + 1).is_multiple_of(period) {
+                self.resend_value(peer, slot);
             }
+        }
+        // Counting every heartbeat would give a model infinitely many states.
+        if is_paced && let Role::Leader(leader) = &mut self.state.role {
+            leader.paced_heartbeats += 1;
         }
     }
 
-    /// Names the value in `slot`, unless that is compacted.
-    pub(super) fn send_fingerprint(&mut self, to: ProcessId, slot: Slot) {
-        if self.protocol.extensions.rollback_checks
-            && let Some(value) = self.state.log.value(slot)
-        {
-            let message = Message::Fingerprint {
-                ballot: self.state.promised,
-                slot,
-                fingerprint: fingerprint_of(value),
-            };
-            self.send(to, message);
+    /// Resends the value in `slot`, unless it is so large that it could delay a failover.
+    pub(super) fn resend_unless_large(&mut self, to: ProcessId, slot: Slot) {
+        if let Some(..=RESENT_BYTES_MAX) = self.resent_bytes(slot) {
+            self.resend_value(to, slot);
         }
+    }
+
+    /// Handles a follower's report that it has the slots up to `through`. If this is its first
+    /// report, and the others form a quorum, the follower may have missed a whole second history.
+    /// No client waits for this follower, so it gets its last value once, however large that is.
+    #[inline]
+    pub(super) fn resend_to_latecomer(&mut self, follower: ProcessId, through: Slot) {
+        let Role::Leader(leader) = &self.state.role else {
+            return;
+        };
+        if leader.progress[follower].matched > 0 || leader.compared.contains(follower) {
+            return;
+        }
+        let has_acknowledged = |peer: &ProcessId| leader.progress[*peer].matched > 0;
+        let mut others: ProcessSet = self.peers().filter(has_acknowledged).collect();
+        others.insert(self.me);
+        let slot = through.min(self.state.log.last());
+        // Each heartbeat resends a small value anyway.
+        if self.protocol.is_quorum(Phase::Two, others)
+            && self.resent_bytes(slot) > Some(BYTES_PER_HEARTBEAT)
+            && let Role::Leader(leader) = &mut self.state.role
+        {
+            leader.compared.insert(follower);
+            self.resend_value(follower, slot);
+        }
+    }
+
+    /// The size of the value in `slot`. `None` if it is compacted, or no values are resent.
+    fn resent_bytes(&self, slot: Slot) -> Option<usize> {
+        if !self.protocol.extensions.rollback_checks {
+            return None;
+        }
+        self.state.log.value(slot).map(size::<M>)
+    }
+
+    fn resend_value(&mut self, to: ProcessId, slot: Slot) {
+        let ballot = self.state.promised;
+        let vote = self.state.log.runs().parts(slot, slot);
+        let entries: Entries<M::Command> = vote.map(|(_, batch)| batch).collect();
+        let probe = Message::Accept {
+            ballot,
+            after: probe::resending(slot),
+            entries: entries.with_term(ballot),
+            commit: 0,
+            round: 0,
+        };
+        self.send(to, probe);
     }
 
     /// The alarm that `message` raises, if any. The server calls this before it changes anything.
@@ -67,12 +129,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
                     index: acknowledged,
                 })
             }
-            Message::Fingerprint {
-                ballot,
-                slot,
-                fingerprint,
-            } => {
-                let differs = fingerprint_of(self.final_value(ballot, slot)?) != fingerprint;
+            Message::Accept { ballot, .. } if let Some((slot, value)) = message.resent_value() => {
+                let differs = self.final_value(ballot, slot)? != value;
                 differs.then_some(Alarm::Contradicted { index: slot })
             }
             Message::Accept {
@@ -81,6 +139,10 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
                 ref entries,
                 ..
             } => self.check_proposals(ballot, after, entries),
+            Message::Install {
+                ballot, ref part, ..
+            }
+            | Message::Compacted { ballot, ref part } => self.check_snapshot(ballot, part),
             _ => None,
         }
     }
@@ -99,6 +161,20 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             }
         }
         None
+    }
+
+    /// Compares the sessions of a snapshot that this server would install with its own.
+    fn check_snapshot(&self, ballot: Ballot, part: &Part<M>) -> Option<Alarm> {
+        let (rules, commit) = (&self.protocol.rules, self.state.commit);
+        let Chunk::Sessions(later) = &part.chunk else {
+            return None;
+        };
+        if ballot < self.state.promised || part.last.index <= commit {
+            return None;
+        }
+        let is_known = |slot| rules.knows_session_at(slot, commit);
+        let index = self.state.applied.sessions.conflict(later, is_known)?;
+        Some(Alarm::Contradicted { index })
     }
 
     /// The value that the leader of `ballot` must have in `slot`, if this server knows it.

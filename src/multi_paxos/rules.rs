@@ -134,6 +134,13 @@ pub trait Rules: Send + Sync {
         promised <= ballot
     }
 
+    /// Whether a server's own sessions show the opening or the use of a session in `slot`. They do
+    /// if it has applied that slot. A later snapshot that disagrees with them about such a slot
+    /// raises an [alarm](crate::replicated_log::Alarm).
+    fn knows_session_at(&self, slot: Slot, commit: Slot) -> bool {
+        slot <= commit
+    }
+
     /// Whether a server has lost data, given that it acknowledged a slot in the ballot `then`. Its
     /// votes are durable before it responds (§2.5), and only a higher ballot can replace them.
     fn has_lost(&self, promised: Ballot, then: Ballot, has_slot: bool) -> bool {

@@ -99,6 +99,11 @@ pub struct Leader<M: StateMachine> {
     pub unanswered: u16,
     /// The leadership transfer in progress, if any.
     pub transfer: Option<Transfer>,
+    /// With rollback checks: the number of heartbeats at which a value was too large to be resent
+    /// with each of them.
+    pub(super) paced_heartbeats: usize,
+    /// With rollback checks: the followers to which a value of any size has been resent.
+    pub(super) compared: ProcessSet,
 }
 
 impl<M: StateMachine> State<M> {

@@ -443,10 +443,6 @@ impl<M: StateMachine, R: Rules> Protocol for Raft<M, R> {
         matches!(message, Message::InstallSnapshot { .. })
     }
 
-    fn is_rollback_check(message: &Message<M>) -> bool {
-        matches!(message, Message::Reminder { .. })
-    }
-
     fn log_event(output: &Output<M>) -> Option<LogEvent> {
         output.event()
     }

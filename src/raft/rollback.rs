@@ -5,13 +5,11 @@
 //! rejection, the leader resends the last entry that the follower seems to have.
 
 use super::roles::{LeaderStep, ServerStep};
-use super::{Alarm, Entries, Index, Message, Output, Position, Rules, State, StateMachine, Term};
+use super::{
+    Alarm, Chunk, Entries, Index, Message, Output, Position, Rules, State, StateMachine, Term,
+};
 use crate::protocol::ProcessId;
-use crate::replicated_log::size;
-
-/// The largest entry that is resent for comparison. A larger one would delay a failover on a slow
-/// link.
-const OVERLAP_BYTES_MAX: usize = 64 << 10;
+use crate::replicated_log::{RESENT_BYTES_MAX, size};
 
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
     /// Reminds a follower of its acknowledgement if it has rejected an index that this covers. The
@@ -39,7 +37,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
             return next;
         }
         let mut previous = log.range(next - 1, next - 1).flat_map(|(_, _, run)| run);
-        if previous.all(|entry| size::<M>(entry) <= OVERLAP_BYTES_MAX) {
+        if previous.all(|entry| size::<M>(entry) <= RESENT_BYTES_MAX) {
             next - 1
         } else {
             next
@@ -72,9 +70,10 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
                 ref entries,
                 ..
             } => self.check_entries(previous, entries),
-            Message::Commit { last, .. } | Message::InstallSnapshot { last, .. } => {
-                self.check_position(last)
-            }
+            Message::Commit { last, .. } => self.check_position(last),
+            Message::InstallSnapshot {
+                last, ref chunk, ..
+            } => self.check_snapshot(last, chunk),
             _ => None,
         }
     }
@@ -103,6 +102,20 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             }
         }
         self.check_position(previous)
+    }
+
+    /// Compares a snapshot's position with this server's log. If the snapshot goes beyond the commit
+    /// index, compares its sessions with the server's own instead.
+    fn check_snapshot(&self, last: Position, chunk: &Chunk<M>) -> Option<Alarm> {
+        let (rules, commit) = (&self.protocol.rules, self.state.commit);
+        match chunk {
+            Chunk::Sessions(later) if last.index > commit => {
+                let is_known = |index| rules.knows_session_at(index, commit);
+                let index = self.state.applied.sessions.conflict(later, is_known)?;
+                Some(Alarm::Contradicted { index })
+            }
+            _ => self.check_position(last),
+        }
     }
 
     /// Compares a position in the leader's log with this server's committed entries.

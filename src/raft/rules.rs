@@ -148,6 +148,13 @@ pub trait Rules: Send + Sync {
         index <= commit
     }
 
+    /// Whether a server's own sessions show the opening or the use of a session at `index`. They do
+    /// if it has applied that entry. A later snapshot that disagrees with them about such an entry
+    /// raises an [alarm](super::Alarm).
+    fn knows_session_at(&self, index: Index, commit: Index) -> bool {
+        index <= commit
+    }
+
     /// Whether a server has lost data, given that it acknowledged an entry in the term `then`. Its
     /// log is durable before it responds (Figure 2), and only the leader of a later term can
     /// replace the entry.

@@ -42,6 +42,10 @@ pub struct Limits {
     pub sessions_max: usize,
 }
 
+/// The largest entry that a leader routinely resends, so that a follower can compare it with its
+/// own. A larger one would delay a failover on a slow link.
+pub(crate) const RESENT_BYTES_MAX: usize = 64 << 10;
+
 impl Limits {
     /// Whether a leader may send a follower another message. `in_flight` yields the sizes of the
     /// unacknowledged messages, in bytes.

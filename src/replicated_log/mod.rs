@@ -36,6 +36,7 @@ pub(crate) use configuration::server_ids;
 pub(crate) use display::{Counted, Servers, number, write_entries, write_round, write_windows};
 pub use entries::{Batch, Entries, Entry, Position};
 pub use limits::Limits;
+pub(crate) use limits::RESENT_BYTES_MAX;
 pub use machine::StateMachine;
 pub(crate) use machine::size;
 pub use membership::{ChangeError, Membership, Stage};

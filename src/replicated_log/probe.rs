@@ -1,4 +1,4 @@
-//! Probes: empty append messages whose previous index is far beyond the end of any real log.
+//! Probes: append messages whose previous index is far beyond the end of any real log.
 //!
 //! To a follower, a probe looks like a heartbeat that fails the consistency check. The follower
 //! recognises the leader, and sends a rejection that echoes the index. Neither its log nor its
@@ -15,6 +15,16 @@ pub(crate) const KEEP_ALIVE: Index = NUMBER_MAX;
 /// The index carried by a probe that is sent after this many snapshot chunks.
 pub(super) fn behind_chunks(chunks: u64) -> Index {
     KEEP_ALIVE - 1 - chunks
+}
+
+/// The index carried by a probe that resends the value in `slot`. Only such a probe has an entry.
+pub(crate) fn resending(slot: Index) -> Index {
+    NUMBER_MAX / 2 + slot
+}
+
+/// The inverse of [`resending`].
+pub(crate) fn resent_slot(index: Index) -> Option<Index> {
+    is_probe(index).then(|| index - NUMBER_MAX / 2)
 }
 
 /// Whether an index is in the range reserved for probes, which no real entry reaches.

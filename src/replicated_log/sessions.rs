@@ -208,6 +208,29 @@ impl<Reply: Clone> Sessions<Reply> {
         }
     }
 
+    /// Returns the index of an entry about which these sessions and those of a `later` snapshot
+    /// disagree, which proves that the snapshot belongs to another history. `is_known` says whether
+    /// these sessions reflect the entry with a given index.
+    ///
+    /// A session that `later` lacks proves nothing, because it may have been evicted. Replies are not
+    /// compared, because a user's machine need not give equal ones on all servers.
+    pub(crate) fn conflict(&self, later: &Self, is_known: impl Fn(Index) -> bool) -> Option<Index> {
+        for (opened, theirs) in later.iter().filter(|(opened, _)| is_known(*opened)) {
+            let own = self.open.get(&opened);
+            let Some(own) = own.filter(|own| own.client == theirs.client) else {
+                return Some(opened);
+            };
+            if theirs.sequence < own.sequence {
+                return Some(own.used);
+            }
+            let is_unchanged = theirs.used == own.used && theirs.sequence == own.sequence;
+            if is_known(theirs.used) && !is_unchanged {
+                return Some(theirs.used.max(own.used));
+            }
+        }
+        None
+    }
+
     /// The open sessions, in the order of their ids.
     pub fn iter(&self) -> impl Iterator<Item = (Index, &Session<Reply>)> {
         self.open.iter().map(|(index, session)| (*index, session))

@@ -115,29 +115,13 @@ fn page(more: bool) -> Result<Answer, Refusal> {
 
 #[tokio::test]
 async fn a_range_of_one_page_takes_one_request() {
-    let has_views = Disks::from([(ProcessId(65531), Incarnation::new(String::new()))]);
-    for disks in [has_views, Disks::new()] {
-        let respond = |_: Operation| page(false);
-        let (address, requests) = node_with_disks(PROTOCOL, disks, Duration::ZERO, respond).await;
-        let client = Client::new("test", [address], LONG).with_turn(LONG);
-        let mut pages = client.range("".into(), None, 10).await.unwrap();
-        assert_eq!(pages.next_page().await.unwrap().unwrap().len(), 1);
-        assert_eq!(pages.next_page().await, Ok(None));
-        pages.release().await;
-        assert_eq!(requests.load(Ordering::Relaxed), 1);
-    }
-}
-
-#[tokio::test]
-async fn a_range_of_several_pages_fails_at_a_leader_without_views() {
-    let respond = |operation| match operation {
-        Operation::Read(_) => page(true),
-        _ => Err(Refusal::Ended),
-    };
-    let (address, _) = node(PROTOCOL, respond).await;
-    let client = Client::new("test", [address], LONG);
-    let error = client.range("".into(), None, 10).await.unwrap_err();
-    assert!(error.why().ends_with("upgrade the nodes"), "{error}");
+    let (address, requests) = node(PROTOCOL, |_: Operation| page(false)).await;
+    let client = Client::new("test", [address], LONG).with_turn(LONG);
+    let mut pages = client.range("".into(), None, 10).await.unwrap();
+    assert_eq!(pages.next_page().await.unwrap().unwrap().len(), 1);
+    assert_eq!(pages.next_page().await, Ok(None));
+    pages.release().await;
+    assert_eq!(requests.load(Ordering::Relaxed), 1);
 }
 
 #[tokio::test]

@@ -391,7 +391,7 @@ fn offer(level: u8) -> Vec<u8> {
 async fn a_peer_without_a_level_or_with_a_low_one_delivers_no_message() {
     let (mut zero, address) = alone(&settings()).await;
     let message = frame(&postcard::to_vec(&(1_u64, vec![1_u8])).unwrap());
-    for opening in [Vec::new(), offer(2)] {
+    for opening in [Vec::new(), offer(4)] {
         let mut stream = TcpStream::connect(address).await.unwrap();
         let bytes = [
             first_frame(VERSION, &hello(node(1))),
@@ -407,7 +407,7 @@ async fn a_peer_without_a_level_or_with_a_low_one_delivers_no_message() {
 
 #[tokio::test]
 async fn a_low_level_shows_that_a_peer_is_too_old_but_a_closed_connection_does_not() {
-    for (response, is_too_old) in [(offer(2), true), (Vec::new(), false)] {
+    for (response, is_too_old) in [(offer(4), true), (Vec::new(), false)] {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let dial = tokio::spawn(dial(listener.local_addr().unwrap(), node(1)));
         let (mut stream, _) = listener.accept().await.unwrap();
@@ -442,7 +442,7 @@ async fn a_bad_frame_closes_the_connection_that_it_came_by_and_nothing_else() {
         let mut stream = TcpStream::connect(address).await.unwrap();
         let first = first_frame(VERSION, &hello(node(1)));
         stream
-            .write_all(&[&first, &offer(3), &good[..], &bad].concat())
+            .write_all(&[&first, &offer(5), &good[..], &bad].concat())
             .await
             .unwrap();
         let good = timeout(PATIENCE, zero.messages.recv()).await.unwrap();

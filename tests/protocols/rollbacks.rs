@@ -12,6 +12,9 @@ use quorate::replicated_log::{
 
 use crate::setters::LimitsSetters;
 
+mod resent_values;
+mod snapshots;
+
 const A: ProcessId = ProcessId(0);
 const B: ProcessId = ProcessId(1);
 const C: ProcessId = ProcessId(2);
@@ -94,7 +97,7 @@ fn common_history<P: Log>(limits: Limits) -> Cluster<P> {
 }
 
 /// Lets `leader` of one cluster exchange messages with `follower` of the other.
-fn exchange<P: Log>(
+fn exchange<P: Protocol>(
     (leading, leader): (&mut Cluster<P>, ProcessId),
     (following, follower): (&mut Cluster<P>, ProcessId),
 ) {
@@ -282,7 +285,7 @@ fn a_late_rejection_is_harmless<P: Log>() {
 
     cluster.deliver(rejection);
     let reminder = cluster.in_flight[0].clone();
-    assert!(P::is_rollback_check(&reminder.message));
+    assert!(format!("{:?}", reminder.message).starts_with("Reminder"));
     cluster.settle();
     cluster.submit(B, Request::Compact);
     cluster.deliver(reminder.clone());

@@ -70,7 +70,7 @@ impl Layouts {
         crossing
     }
 
-    /// What the programs of 0.2.0 can decode.
+    /// Version 1 of the encoding, which clients of 0.2.0 request, and stores keep beside version 2.
     #[must_use]
     pub fn in_version_1(mut self) -> Self {
         for layout in self.by_role.values_mut() {

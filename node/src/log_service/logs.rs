@@ -234,6 +234,8 @@ impl<M: Machine> Log<M> for multi_paxos::State<M> {
 
     fn replication(message: &Self::Message) -> Option<(Self::Message, bool)> {
         let has_values = match message {
+            // The node does not store such a value.
+            _ if message.resent_value().is_some() => return None,
             multi_paxos::Message::Accept { entries, .. } => has_values::<M>(entries),
             multi_paxos::Message::Install { .. } => true,
             _ => return None,

@@ -1,7 +1,7 @@
 //! A client's connections to the members of a cluster. They are updated as the membership changes.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Mutex, MutexGuard};
 
 use quorate::protocol::ProcessId;
 use tokio::sync::Semaphore;
@@ -12,7 +12,7 @@ use super::versioned::Outgoing;
 use super::{Operation, Values};
 use crate::backoff::Wait;
 use crate::locks::lock;
-use crate::transport::{Address, Calling, Calls, Error, NoAnswer, Roster, Sent, Speaker};
+use crate::transport::{Address, Calls, Error, NoAnswer, Roster, Sent, Speaker};
 
 #[derive(Debug)]
 pub(super) struct Router<V: Values> {
@@ -140,7 +140,7 @@ impl<V: Values> Router<V> {
                     // The roster may give the node a new address, so keep the connection.
                     attempt.version = Some(self.known().version());
                     let version = attempt.version;
-                    attempt.sent = Self::send_on(attempt.sent.connection(), call, version)?;
+                    attempt.sent = attempt.sent.connection().send(Outgoing { call, version })?;
                 }
                 Err(NoAnswer::Silent) if is_repeated_by_retries(call) => {
                     overdue.push(attempt);
@@ -172,7 +172,7 @@ impl<V: Values> Router<V> {
             return Err(NoAnswer::NotConnected(error.into()));
         }
         let version = connection.has_rosters.then(|| self.known().version());
-        let sent = Self::send_on(&connection, call, version)?;
+        let sent = connection.send(Outgoing { call, version })?;
         Ok(Attempt {
             node,
             version,
@@ -185,29 +185,7 @@ impl<V: Values> Router<V> {
         if let Some(connection) = self.calls.known(node) {
             // No roster is newer than this version, so the node does not ignore the call.
             let version = connection.has_rosters.then_some(u64::MAX);
-            let _ = Self::send_on(&connection, call, version);
-        }
-    }
-
-    /// A node without views would close the connection on an operation that it does not know. It
-    /// gets a plain read for the first page of a range, which may be the only page.
-    fn send_on(
-        connection: &Arc<Calling<ResponseOf<V>>>,
-        call: &CallOf<V>,
-        version: Option<u64>,
-    ) -> Result<Sent<ResponseOf<V>>, NoAnswer> {
-        match call {
-            Call::Operation(Operation::BeginRange { query, .. }) if !connection.has_views => {
-                let call = &CallOf::<V>::Operation(Operation::Read(query.clone()));
-                connection.send(Outgoing { call, version })
-            }
-            Call::Operation(Operation::ContinueRange { .. } | Operation::ReleaseView(_))
-                if !connection.has_views =>
-            {
-                let why = "the node runs a release without views: upgrade the nodes".to_owned();
-                Err(NoAnswer::NotConnected(Error::Rejected { why }.into()))
-            }
-            _ => connection.send(Outgoing { call, version }),
+            let _ = connection.send(Outgoing { call, version });
         }
     }
 

@@ -112,9 +112,6 @@ impl<P: Protocol, S: Service<P>> Host<P> for Surroundings<P, S> {
         if to == self.me {
             return self.send_to_self(message);
         }
-        if P::is_rollback_check(&message) && !self.network.transport.has_rollback_checks(to) {
-            return;
-        }
         if let Some(checks) = &self.checks
             && let Err(error) = (checks.message)(&message)
         {

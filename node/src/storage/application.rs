@@ -29,7 +29,7 @@ impl Store {
     pub(crate) fn keep_schema(&self, given: &Schema) -> Result<(), Error> {
         self.keep_version(&given.version)?;
         let layouts = given.types.layouts().at(Boundary::Store);
-        // Version 1 stays current for a downgrade. It comes first, because it prevails.
+        // Version 1 comes first, because it prevails, also in 0.3.0 after a downgrade.
         let reduced = layouts.clone().in_version_1();
         for (key, layouts) in [(LAYOUTS_1_KEY, reduced), (LAYOUTS_2_KEY, layouts)] {
             if self.layouts_at(key)? != layouts {

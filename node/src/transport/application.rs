@@ -3,13 +3,11 @@
 //! Directly after the hello, the dialling side announces its version, and the listener responds with
 //! its own. A program that states no version need not announce any, and has version 0.
 //!
-//! The listener also sends its layouts, to a client that requests them and to a peer that has offered
-//! [`LAYOUTS`]. The dialling side compares them before it sends a value.
-//! A node without layouts shows that in its hello or its offer. Programs of 0.2.0 get version 1
-//! of the layouts, because they cannot decode version 2.
+//! The listener also sends its layouts, to a peer after its offer, and to a client that requests them.
+//! The dialling side compares them before it sends a value. Clients of 0.2.0 request version 1 of
+//! the layouts, because they cannot decode version 2.
 
 use super::connection::within;
-use super::control::{LAYOUTS, LAYOUTS_2};
 use super::{Connection, Error, Receiver, Sender, TransportSettings};
 use crate::compatibility::{LAYOUTS_1_REQUEST, LAYOUTS_2_REQUEST};
 use crate::layout::{Boundary, Layouts};
@@ -37,15 +35,11 @@ pub(super) async fn check_listener(
         return Ok(());
     }
     let Connection {
-        hello,
-        receiver,
-        sender,
+        receiver, sender, ..
     } = connection;
     sender.announce(&own.version).await?;
-    if hello.has_layouts_2() {
+    if has_layouts {
         sender.signal(LAYOUTS_2_REQUEST).await?;
-    } else if has_layouts {
-        sender.signal(LAYOUTS_1_REQUEST).await?;
     }
     let other = within(settings.hello_timeout, receiver.announcement()).await?;
     compare(&own.version, &other.ok_or(Error::Foreign)?)?;
@@ -67,19 +61,9 @@ pub(super) async fn check_layouts(
     checked.map_err(Error::OtherLayout)
 }
 
-/// Sends the layouts to a peer that has offered `level`, if it expects them.
-pub(super) async fn send_layouts(
-    sender: &mut Sender,
-    own: &Schema,
-    level: u16,
-) -> Result<(), Error> {
-    let layouts = own.types.layouts().at(Boundary::Peer);
-    if level >= LAYOUTS_2 {
-        sender.send(&layouts).await?;
-    } else if level >= LAYOUTS {
-        sender.send(&layouts.in_version_1()).await?;
-    }
-    Ok(())
+/// Sends the layouts to a peer.
+pub(super) async fn send_layouts(sender: &mut Sender, own: &Schema) -> Result<(), Error> {
+    sender.send(&own.types.layouts().at(Boundary::Peer)).await
 }
 
 /// Checks the dialling side's version, before its first message or request is read.

@@ -47,6 +47,10 @@ impl Caller {
         self.client.principal.as_ref()
     }
 
+    pub(crate) fn is_connected(&self) -> bool {
+        self.client.is_open()
+    }
+
     pub(crate) fn presence(&self) -> Presence {
         Presence(Arc::downgrade(&self.client))
     }

@@ -38,8 +38,6 @@ pub(super) type Decode<A> = fn(&[u8]) -> Result<A, Error>;
 pub(crate) struct Calling<A> {
     /// Whether the node keeps a [`Roster`](super::Roster).
     pub(crate) has_rosters: bool,
-    /// Whether the node keeps views for its readers.
-    pub(crate) has_views: bool,
     /// The disk ids that the node reported in its hello message. They identify its cluster.
     pub(super) disks: Disks,
     pub(super) disk_delay: Option<DiskDelay>,
@@ -254,7 +252,6 @@ impl<A: Send + 'static> Calling<A> {
         spawn_until(stop.clone(), Box::pin(exchange));
         Self {
             has_rosters: hello.has_rosters(),
-            has_views: hello.has_views(),
             disk_delay: hello.disk_delay(),
             disks: hello.disks,
             outbox,

@@ -165,15 +165,14 @@ impl Connection {
         within(settings.hello_timeout, self.receiver.greeting()).await
     }
 
-    /// Exchanges levels as the dialling node, and returns the peer's. A node does this before it
-    /// sends a message.
+    /// Exchanges levels as the dialling node. A node does this before it sends a message.
     ///
     /// # Errors
     ///
     /// If the connection fails or times out, or the peer is too old.
-    pub async fn offer(&mut self, settings: &TransportSettings) -> Result<u16, Error> {
+    pub async fn offer(&mut self, settings: &TransportSettings) -> Result<(), Error> {
         self.sender.control(Control::Offer(LEVEL)).await?;
-        within(settings.hello_timeout, self.receiver.level()).await
+        within(settings.hello_timeout, self.receiver.check_level()).await
     }
 
     fn new(
@@ -275,12 +274,12 @@ impl Receiver {
         frame::decode(frame.strip_prefix(NAME).ok_or(Error::TooOld)?)
     }
 
-    /// Receives a peer's offer, and returns its level.
-    pub(super) async fn level(&mut self) -> Result<u16, Error> {
+    /// Receives a peer's offer, and checks its level.
+    pub(super) async fn check_level(&mut self) -> Result<(), Error> {
         match self.peer_frame(&|_, _| ()).await?.ok_or(Error::Closed)? {
-            Frame::Control(Control::Offer(level)) if level >= LEVEL_MIN => Ok(level),
+            Frame::Control(Control::Offer(level)) if level >= LEVEL_MIN => Ok(()),
             Frame::Control(Control::Offer(_)) => Err(Error::TooOld),
-            Frame::Message(frame) if !frame.starts_with(NAME) => Err(Error::NoOffer),
+            Frame::Message(frame) if !frame.starts_with(NAME) => Err(Error::TooOld),
             _ => Err(Error::Foreign),
         }
     }

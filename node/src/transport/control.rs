@@ -13,13 +13,7 @@ use crate::compatibility::CONTROL;
 /// This release's level.
 pub(super) const LEVEL: u16 = 5;
 /// The lowest level that a peer may have.
-pub(super) const LEVEL_MIN: u16 = 3;
-/// The first level at which a listener with a user's values sends its layouts after its offer.
-pub(super) const LAYOUTS: u16 = 4;
-/// The first level at which a peer decodes version 2 of the layouts.
-pub(super) const LAYOUTS_2: u16 = 5;
-/// The first level at which a peer understands the messages that detect a rolled-back disk.
-pub(super) const ROLLBACK_CHECKS: u16 = 5;
+pub(super) const LEVEL_MIN: u16 = 5;
 
 /// The limit on a long message, in bytes: one chunk and its header.
 pub(super) const LONG_FRAME_MAX: usize = CHUNK_BYTES_MAX + (1 << 10);

@@ -119,10 +119,6 @@ impl Hello {
         self
     }
 
-    pub(super) fn has_views(&self) -> bool {
-        self.disks.contains_key(&HAS_VIEWS)
-    }
-
     /// Adds dummy entries to `disks` to tell clients that they can request this node's layouts.
     pub(super) fn with_layouts(mut self) -> Self {
         for id in [HAS_LAYOUTS, HAS_LAYOUTS_2] {
@@ -133,10 +129,6 @@ impl Hello {
 
     pub(super) fn has_layouts(&self) -> bool {
         self.disks.contains_key(&HAS_LAYOUTS)
-    }
-
-    pub(super) fn has_layouts_2(&self) -> bool {
-        self.disks.contains_key(&HAS_LAYOUTS_2)
     }
 
     pub(super) fn with_disk_delay(mut self, delay: Option<DiskDelay>) -> Self {

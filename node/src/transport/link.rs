@@ -5,7 +5,6 @@ use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::control::LAYOUTS;
 use super::peers::Direction;
 use super::{
     Address, Agreement, Checks, Connection, Counters, Error, Hello, Outbox, Peers, Speaker,
@@ -69,7 +68,7 @@ impl Link {
             };
             let is_incompatible = match error {
                 Error::OtherApplication { .. } | Error::OtherLayout(_) => true,
-                Error::TooOld | Error::NoOffer => self.checks.features.application.is_some(),
+                Error::TooOld => self.checks.features.application.is_some(),
                 _ => false,
             };
             let error = self.checks.reworded(error);
@@ -99,11 +98,8 @@ impl Link {
             (None, Some(agreement)) => self.compare(address, agreement).await?,
             (None, None) => self.dial(address).await?,
         };
-        let level = connection.offer(&self.settings).await?;
-        self.outbox.set_level(level);
-        if let Some(schema) = &self.checks.features.application
-            && level >= LAYOUTS
-        {
+        connection.offer(&self.settings).await?;
+        if let Some(schema) = &self.checks.features.application {
             application::check_layouts(&mut connection.receiver, &self.settings, schema).await?;
         }
         Ok(connection)

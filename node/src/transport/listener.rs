@@ -341,7 +341,7 @@ impl Reception {
                         error = receiver.until_invalid() => Err(error),
                         end = reception.receive_peer(peer, receiver, &mut sender) => end,
                     };
-                    if let Err(error @ (Error::TooOld | Error::NoOffer)) = &end {
+                    if let Err(error @ Error::TooOld) = &end {
                         reception.alert_user(format_args!("refused node {}: {error}", peer.0));
                     }
                     reception.end(from, end);
@@ -417,17 +417,17 @@ impl Reception {
             if let Some(agreement) = &self.checks.agreement {
                 agreement.respond(peer, &mut receiver, sender).await?;
             }
-            let level = receiver.level().await?;
-            return self.receive_messages(peer, level, receiver, sender).await;
+            receiver.check_level().await?;
+            return self.receive_messages(peer, receiver, sender).await;
         };
         let admitted = peers.admit(peer, receiver.greeting().await?);
         let route = peers.route(peer);
         sender.greet(&peers.greeting()).await?;
         admitted?;
         let receive = async {
-            let level = receiver.level().await?;
+            receiver.check_level().await?;
             let _open = peers.register(route.clone(), Direction::Inbound);
-            self.receive_messages(peer, level, receiver, sender).await
+            self.receive_messages(peer, receiver, sender).await
         };
         tokio::select! {
             biased;
@@ -488,14 +488,13 @@ impl Reception {
     async fn receive_messages(
         &self,
         from: ProcessId,
-        level: u16,
         mut receiver: Receiver,
         sender: &mut Sender,
     ) -> Result<(), Error> {
         sender.control(Control::Offer(LEVEL)).await?;
         if let Some(schema) = &self.checks.features.application {
             receiver.long_frames = Some(self.long_frames.clone());
-            application::send_layouts(sender, schema, level).await?;
+            application::send_layouts(sender, schema).await?;
         }
         let read = receiver.meter();
         let send_receipts = async {

@@ -112,7 +112,7 @@ pub use agreement::Agreement;
 pub use call_error::{CallError, NoAnswer};
 pub use caller::{Caller, Request, Response};
 pub(crate) use caller::{NoRoom, Presence};
-pub(crate) use calling::{Calling, Sent};
+pub(crate) use calling::Sent;
 pub(crate) use control::Report;
 pub use hello::{Hello, Speaker};
 pub(crate) use inboxes::Decoder;
@@ -411,12 +411,6 @@ impl Transport {
             }
             None => self.report_unsendable(to, &"there is no such peer"),
         }
-    }
-
-    /// Whether a peer has offered to understand the messages that detect a rolled-back disk.
-    pub(crate) fn has_rollback_checks(&self, peer: ProcessId) -> bool {
-        let outbox = self.outboxes.get(&peer);
-        outbox.is_some_and(|it| it.level() >= control::ROLLBACK_CHECKS)
     }
 
     /// Counts and reports a message that is dropped because of the protocol's own mistake.

@@ -51,8 +51,6 @@ struct Queue {
     /// The bytes of `frames` that were accepted while the queue was full.
     overflow: usize,
     is_open: bool,
-    /// The level that the peer has offered on the latest connection.
-    level: u16,
     /// Whether any of the frames must be sent now.
     is_due: bool,
     /// The filter for retransmissions, or `None` if they are not filtered.
@@ -134,7 +132,6 @@ impl Outbox {
             frames: Vec::new(),
             overflow: 0,
             is_open: false,
-            level: 0,
             is_due: false,
             repeats: None,
             is_marked: false,
@@ -159,14 +156,6 @@ impl Outbox {
 
     pub(super) fn is_open(&self) -> bool {
         self.lock().is_open
-    }
-
-    pub(super) fn set_level(&self, level: u16) {
-        self.lock().level = level;
-    }
-
-    pub(super) fn level(&self) -> u16 {
-        self.lock().level
     }
 
     /// The size of the queued frames, in bytes.

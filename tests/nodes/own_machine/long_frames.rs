@@ -35,8 +35,8 @@ fn begin_frame(address: &str, protocol: &str, node: u16, gibibytes: u32) -> TcpS
     stream.read_exact(&mut response).unwrap();
     let (_, answer): ([u8; 9], Result<Hello, String>) = codec::decode(&response).unwrap();
     answer.unwrap();
-    // Offer level 3 in a control frame.
-    let offer = [255, 255, 255, 255, 2, 0, 0, 0, 0, 3];
+    // Offer level 5 in a control frame.
+    let offer = [255, 255, 255, 255, 2, 0, 0, 0, 0, 5];
     stream.write_all(&offer).unwrap();
     stream.write_all(&(gibibytes << 30).to_le_bytes()).unwrap();
     stream

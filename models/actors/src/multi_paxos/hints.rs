@@ -39,22 +39,24 @@ pub(super) fn with_hints(check: Phased, size: Size) -> Phased {
 
 /// Whether `server` will always ignore a message. The search may then discard it.
 pub fn is_spent<M: StateMachine>(server: &paxos::State<M>, message: &paxos::Message<M>) -> bool {
-    use paxos::Message::{Accepted, Fingerprint, Missing, Promise, Received, Rejected, Reminder};
+    use paxos::Message::{Accept, Accepted, Missing, Promise, Received, Rejected, Reminder};
+    let lacks_a_vote = |ballot, through| {
+        let mut uncommitted = server.commit + 1..=through;
+        uncommitted.any(|slot| server.log.ballot(slot) != Some(ballot))
+    };
     let (ballot, is_awaited) = match *message {
         Promise { ballot, .. } => (ballot, matches!(server.role, Role::Candidate(_))),
         Accepted { ballot, .. } | Missing { ballot, .. } | Received { ballot, .. } => {
             (ballot, matches!(server.role, Role::Leader(_)))
         }
         Rejected { ballot } => (ballot, false),
-        Fingerprint { ballot, slot, .. }
-        | Reminder {
-            ballot,
-            acknowledged: slot,
-        } => {
-            let mut uncommitted = server.commit + 1..=slot;
-            let lacks_a_vote = uncommitted.any(|it| server.log.ballot(it) != Some(ballot));
-            (ballot, lacks_a_vote)
+        Accept { ballot, .. } if let Some((slot, _)) = message.resent_value() => {
+            (ballot, lacks_a_vote(ballot, slot))
         }
+        Reminder {
+            ballot,
+            acknowledged,
+        } => (ballot, lacks_a_vote(ballot, acknowledged)),
         _ => return false,
     };
     ballot < server.promised || ballot == server.promised && !is_awaited

@@ -30,6 +30,8 @@ const ONCE: &str = "applied at most once";
 const SESSIONS: &str = "no session is lost";
 const PANICS: &str = "no server panics";
 const SUSPECTS: &str = "a follower raises an alarm at every reminder, without looking at its log";
+const NEW_SESSIONS: &str =
+    "a follower raises an alarm at a snapshot with sessions that it has not applied yet";
 
 /// The parts of a server that the bugs of both logs change.
 trait Parts: Log<Machine = Versioned> {
@@ -577,6 +579,9 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
     all.extend(shared::<Raft>());
     all.extend(super::members::all());
     all.extend([
+        with_constant!(raft::Rules, fn knows_session_at(u64, u64) -> bool = true)
+            .named("stops-at-a-later-snapshot", NO_ALARM, NEW_SESSIONS)
+            .at(sizes::SNAPSHOTS),
         with_constant!(raft::Rules, fn has_lost(u64, u64, bool) -> bool = true)
             .named("stops-on-suspicion", NO_ALARM, SUSPECTS)
             .at(sizes::READS),
@@ -740,6 +745,9 @@ pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
     let mut all = multi_paxos_on();
     all.extend(shared::<MultiPaxos>());
     all.extend([
+        with_constant!(multi_paxos::Rules, fn knows_session_at(u64, u64) -> bool = true)
+            .named("stops-at-a-later-snapshot", NO_ALARM, NEW_SESSIONS)
+            .at(sizes::SNAPSHOTS),
         with_constant!(multi_paxos::Rules, fn has_lost(u64, u64, bool) -> bool = true)
             .named("stops-on-suspicion", NO_ALARM, SUSPECTS)
             .at(sizes::READS),

@@ -59,6 +59,9 @@ pub(super) fn sends_what_it_has<M: StateMachine>(step: &Step<'_, M>) -> bool {
     };
     // A node delivers a keep-alive in the leader's name while a long message is arriving.
     step.sent().all(|(_, message)| {
+        if let Some((slot, value)) = message.resent_value() {
+            return has_value(log, (slot, state.promised, value));
+        }
         let keep_alive = message.keep_alive();
         is_truthful(message)
             && keep_alive.is_none_or(|it| it.ballot() == message.ballot() && is_truthful(&it))

@@ -45,9 +45,9 @@ pub(super) fn keeps_to_ballots<M: StateMachine>(step: &Step<'_, M>, servers: u16
             | Message::Learn { .. }
             | Message::Install { .. }
             | Message::Reminder { .. }
-            | Message::Fingerprint { .. }
             | Message::TimeoutNow { .. } => is_promised && leader(after).is_some(),
             Message::RequestPreVote { .. } | Message::RequestPreVoteHolding { .. } => is_promised,
+            Message::Fingerprint { .. } => false,
             _ => is_promised && asked == Some(after.promised),
         }
     };
@@ -58,6 +58,7 @@ pub(super) fn restarts_election_timer<M: StateMachine>(step: &Step<'_, M>) -> bo
     let restarts = (step.effects.iter()).any(|it| matches!(it, Effect::SetTimer(Timer::Election)));
     let rejects = (step.sent()).any(|(_, it)| matches!(it, Message::Rejected { .. }));
     match current(step).map(|(_, message)| message) {
+        Some(message) if message.resent_value().is_some() => true,
         Some(Message::Accept { .. } | Message::Commit { .. } | Message::Install { .. }) => restarts,
         _ => !(rejects && restarts),
     }

@@ -83,7 +83,7 @@ pub fn sends_no_ops<M: StateMachine>(
 }
 
 fn is_a_probe<M: StateMachine>(message: &Message<M>) -> bool {
-    matches!(message, Message::Accept { after, .. } if is_probe(*after))
+    matches!(message, Message::Accept { after, entries, .. } if is_probe(*after) && entries.is_empty())
 }
 
 pub fn never_probes<M: StateMachine>(

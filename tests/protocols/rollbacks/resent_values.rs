@@ -1,0 +1,206 @@
+//! The values that a leader of Multi-Paxos resends, so that its followers can compare them.
+
+use std::hash::{Hash, Hasher};
+
+use itertools::iproduct;
+use quorate::cluster::Cluster;
+use quorate::multi_paxos::{Message, MultiPaxos};
+use quorate::protocol::ProcessId;
+use quorate::replicated_log::{Alarm, Limits, Proposal, Request, StateMachine, Timer, is_probe};
+use serde::{Deserialize, Serialize};
+
+use super::{A, B, C, exchange, restart_and_elect, settle};
+
+/// Like a hash set, this has several encodings of one value.
+#[derive(Clone, Debug, Eq, Serialize, Deserialize)]
+struct Command {
+    spelling: u8,
+    id: u8,
+    bytes: usize,
+}
+
+impl PartialEq for Command {
+    fn eq(&self, other: &Self) -> bool {
+        self.cmp(other).is_eq()
+    }
+}
+
+impl Ord for Command {
+    fn cmp(&self, other: &Self) -> std::cmp::Ordering {
+        (self.id, self.bytes).cmp(&(other.id, other.bytes))
+    }
+}
+
+impl PartialOrd for Command {
+    fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl Hash for Command {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.id.hash(state);
+    }
+}
+
+#[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
+struct Machine;
+
+impl StateMachine for Machine {
+    type Command = Command;
+    type Query = ();
+    type Reply = ();
+    type Chunk = ();
+
+    fn apply(&mut self, _: &Command) {}
+
+    fn query(&self, (): &()) {}
+
+    fn snapshot(&self) -> Vec<()> {
+        Vec::new()
+    }
+
+    fn restore(_: &[()]) -> Option<Self> {
+        Some(Self)
+    }
+
+    fn size(command: &Command) -> usize {
+        command.bytes
+    }
+}
+
+type Servers = Cluster<MultiPaxos<Machine>>;
+
+const SMALL: usize = 100;
+const MEDIUM: usize = 60_000;
+const LARGE: usize = 1 << 20;
+
+fn write(cluster: &mut Servers, among: &[ProcessId], spelling: u8, id: u8, bytes: usize) {
+    let command = Command {
+        spelling,
+        id,
+        bytes,
+    };
+    let origin = None;
+    let proposal = Proposal::Command { origin, command };
+    cluster.submit(among[0], Request::Propose(vec![proposal]));
+    settle(cluster, among);
+}
+
+/// A leads, and all servers have one command.
+fn common_history(spelling: u8, bytes: usize) -> Servers {
+    let protocol = MultiPaxos::new(3, Limits::default()).unwrap();
+    let mut cluster = Cluster::new(protocol.deployed(&Default::default()), 0);
+    restart_and_elect(&mut cluster, &[A, B, C]);
+    write(&mut cluster, &[A, B, C], spelling, 0, bytes);
+    cluster
+}
+
+fn alarm(cluster: &Servers, server: ProcessId) -> Option<Alarm> {
+    cluster.state(server).unwrap().alarm
+}
+
+/// Delivers all messages, except to `absent`. Returns the number of resent values.
+fn count_resent(cluster: &mut Servers, absent: Option<ProcessId>) -> usize {
+    let mut count = 0;
+    while let Some(envelope) = cluster.in_flight.pop_front() {
+        match &envelope.message {
+            Message::Fingerprint { .. } => panic!("a fingerprint was sent"),
+            Message::Accept { after, entries, .. } if is_probe(*after) => count += entries.len(),
+            _ => {}
+        }
+        if Some(envelope.to) != absent {
+            cluster.deliver(envelope);
+        }
+    }
+    count
+}
+
+#[test]
+fn an_equal_value_with_another_encoding_raises_no_alarm() {
+    let [mut first, mut second] = [1, 2].map(|spelling| common_history(spelling, SMALL));
+    first.expire(A, Timer::Heartbeat);
+    exchange((&mut first, A), (&mut second, B));
+    assert_eq!(alarm(&second, B), None);
+}
+
+#[test]
+fn a_fingerprint_of_an_earlier_release_is_decoded_and_ignored() {
+    let mut cluster = common_history(0, SMALL);
+    cluster.expire(A, Timer::Heartbeat);
+    let mut envelope = cluster.in_flight.pop_front().unwrap();
+    cluster.in_flight.clear();
+    // The variant, the ballot, the slot and the hash.
+    envelope.message = quorate::codec::decode(&[18, 1, 1, 7]).unwrap();
+    assert!(matches!(envelope.message, Message::Fingerprint { .. }));
+    let before = cluster.state(B).unwrap().clone();
+    cluster.deliver(envelope);
+    assert!(*cluster.state(B).unwrap() == before && cluster.in_flight.is_empty());
+}
+
+#[test]
+fn a_server_that_returns_to_another_history_stops_whatever_the_size_of_the_values() {
+    for (bytes, own, others) in iproduct!([SMALL, MEDIUM, LARGE], 1..=3, 1..=3) {
+        let [mut first, mut second] = [(); 2].map(|()| common_history(0, bytes));
+        (0..own).for_each(|id| write(&mut first, &[A, B], 0, 100 + id, bytes));
+        restart_and_elect(&mut second, &[B, C]);
+        (0..others).for_each(|id| write(&mut second, &[B, C], 0, 200 + id, bytes));
+        let last = first.disk(A).log.last();
+        second.expire(B, Timer::Heartbeat);
+        exchange((&mut second, B), (&mut first, A));
+        let index = 1 + u64::from(own.min(others));
+        let case = format!("{own} and {others} values of {bytes} bytes");
+        assert_eq!(
+            alarm(&first, A),
+            Some(Alarm::Contradicted { index }),
+            "{case}"
+        );
+        assert_eq!(first.disk(A).log.last(), last, "{case}");
+    }
+}
+
+#[test]
+fn heartbeats_repeat_the_comparison_for_a_follower_whose_acknowledgements_are_unchanged() {
+    for (bytes, heartbeats) in [(SMALL, 1), (MEDIUM, 256)] {
+        let [mut first, mut second] = [(); 2].map(|()| common_history(0, bytes));
+        write(&mut first, &[A, B, C], 0, 100, bytes);
+        write(&mut second, &[A, B, C], 0, 200, bytes);
+        for _ in 0..heartbeats {
+            first.expire(A, Timer::Heartbeat);
+            exchange((&mut first, A), (&mut second, B));
+            if alarm(&second, B).is_some() {
+                break;
+            }
+        }
+        assert_eq!(alarm(&second, B), Some(Alarm::Contradicted { index: 2 }));
+    }
+}
+
+#[test]
+fn an_idle_leader_resends_at_most_256_bytes_for_each_heartbeat() {
+    for bytes in [SMALL, 1000, MEDIUM, LARGE] {
+        let mut cluster = common_history(0, bytes);
+        let mut resent = 0;
+        for _ in 0..1000 {
+            cluster.expire(A, Timer::Heartbeat);
+            resent += count_resent(&mut cluster, None) * bytes;
+        }
+        assert!(
+            resent <= 2 * 1000 * 256,
+            "{resent} bytes in values of {bytes}"
+        );
+    }
+}
+
+#[test]
+fn a_failover_does_not_wait_for_a_large_value_to_be_resent() {
+    for (bytes, is_resent) in [(MEDIUM, true), (LARGE, false)] {
+        let mut cluster = common_history(0, bytes);
+        cluster.expire(C, Timer::Silence);
+        cluster.expire(B, Timer::Election);
+        let mut resent = count_resent(&mut cluster, Some(A));
+        cluster.expire(B, Timer::Heartbeat);
+        resent += count_resent(&mut cluster, Some(A));
+        assert_eq!(resent > 0, is_resent, "{bytes} bytes");
+    }
+}
