@@ -50,6 +50,11 @@ impl Failures {
         (self.0.iter()).any(|(other, clue, _)| *other == node && *clue == Clue::Denied)
     }
 
+    /// Whether `node` has said why it could not serve the latest attempt.
+    pub(crate) fn has_given_reason(&self, node: ProcessId) -> bool {
+        (self.0.iter()).any(|(other, clue, _)| *other == node && *clue == Clue::Reason)
+    }
+
     /// Whether at least one node is reachable, and every reachable node has denied the request. A
     /// denial by only some nodes is inconclusive, because their own certificates may have expired.
     pub(crate) fn is_denied_by_all(&self, nodes: usize) -> bool {

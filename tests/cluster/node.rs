@@ -189,6 +189,10 @@ impl Service<Mutated<Server>> for MutatedService {
         self.service.was_busy(time);
     }
 
+    fn has_work(&self) -> bool {
+        self.service.has_work()
+    }
+
     fn turned(&mut self, state: &State<Map>) {
         self.service.turned(state);
     }

@@ -4,8 +4,10 @@ use std::sync::Arc;
 
 use quorate::cluster::Cluster;
 use quorate::protocol::ProcessId;
-use quorate::raft::{ClientId, Limits, Origin, State, Timer};
-use quorate_node::key_value::{Command, KeyValue, KeyValueSettings, Map, Operation, Protocol};
+use quorate::raft::{ClientId, Limits, Origin, State, StateMachine, Timer};
+use quorate_node::key_value::{
+    Command, KeyValue, KeyValueSettings, Map, Operation, Protocol, Query, Reply,
+};
 use quorate_node::runtime::Service;
 use quorate_node::transport::{Outbox, Request, TransportSettings};
 
@@ -162,4 +164,57 @@ fn multi_paxos_doubles_its_timeouts_with_each_failed_ballot_until_there_is_a_lea
     cluster.settle();
     factors.push(factor(&cluster));
     assert_eq!(factors, [1, 1, 2, 4, 8, 16, 16, 1]);
+}
+
+#[test]
+fn a_page_has_a_limited_number_of_pairs_however_small_they_are() {
+    let mut map = Map::default();
+    for number in 0..40_000_u32 {
+        let (key, value) = (number.to_be_bytes().to_vec().into(), "".into());
+        map.apply(&Command::Put { key, value });
+    }
+    let (from, to, limit) = ("".into(), None, u64::MAX);
+    let Reply::Pairs { pairs, more } = map.query(&Query::Range { from, to, limit }) else {
+        panic!("the reply is no page");
+    };
+    assert_eq!((pairs.len(), more), (32_768, true));
+}
+
+#[test]
+fn one_iteration_serves_only_some_of_many_reads_and_later_ones_serve_the_rest() {
+    let query = Query::Range {
+        from: "".into(),
+        to: None,
+        limit: u64::MAX,
+    };
+    let operations = [
+        Operation::Read(Query::Get { key: "key".into() }),
+        Operation::Read(query.clone()),
+        Operation::BeginRange {
+            range: 0,
+            query: query.clone(),
+        },
+        Operation::ContinueRange {
+            range: 0,
+            index: 0,
+            query,
+        },
+        Operation::BeginBackup { backup: 0 },
+        Operation::CopyPart { backup: 0, part: 0 },
+    ];
+    for operation in operations {
+        let mut served = Served::new();
+        let state = served.cluster.state(LEADER).unwrap();
+        for number in 0..3000 {
+            let query = operation.clone();
+            (served.service).ask(state, &served.connection, Request { number, query });
+        }
+        for request in served.service.submit(state) {
+            served.cluster.submit(LEADER, request);
+        }
+        served.settle();
+        assert!((1..3000).contains(&served.waiting()), "{operation:?}");
+        (0..3000).for_each(|_| served.end_turn());
+        assert_eq!(served.waiting(), 0, "{operation:?}");
+    }
 }

@@ -32,6 +32,10 @@ impl<P: Protocol, S: Service<P>, O: Observer<P>> Service<P> for Observed<S, O, P
         self.0.was_busy(time);
     }
 
+    fn has_work(&self) -> bool {
+        self.0.has_work()
+    }
+
     fn turned(&mut self, state: &P::State) {
         self.1.on_state(state);
         self.0.turned(state);

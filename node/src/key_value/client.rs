@@ -186,8 +186,7 @@ impl Client {
     ///
     /// # Errors
     ///
-    /// If the request is refused, or no leader responds or has a free view in time. A range of
-    /// several pages also fails if the leader runs a release before 0.3.0.
+    /// If the request is refused, or no leader responds or has a free view in time.
     pub async fn range(
         &self,
         from: Bytes,

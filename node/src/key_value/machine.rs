@@ -113,7 +113,7 @@ impl Default for MapExtras {
 
 impl Extras<Map> for MapExtras {
     fn turned(&mut self, state: &View<'_, Map>) {
-        self.views.update(state);
+        self.views.end_abandoned();
         let hash = state.applied.machine.pairs_hash();
         if self.hashes.back().map(|(index, _)| *index) != Some(state.commit) {
             if self.hashes.len() == HASHES_MAX.get() {
@@ -125,8 +125,9 @@ impl Extras<Map> for MapExtras {
         self.hash.set((hash >> 11) as f64);
     }
 
-    fn begin_view(&mut self, view: NewView<Query>, client: WaitingClient) {
-        self.views.on_confirmed(view, client);
+    fn begin_view(&mut self, view: NewView<Query>, client: &WaitingClient, state: &View<'_, Map>) {
+        let map = &state.applied.machine;
+        client.respond(self.views.begin(view, client, map, state.commit));
     }
 
     fn send_page(&mut self, request: PageRequest<Query>, client: &WaitingClient) {

@@ -53,6 +53,15 @@ impl Map {
         &self.0.membership
     }
 
+    /// Whether a query's limit allows more pairs than its first page has. This copies no pair.
+    pub(super) fn has_several_pages(&self, query: &Query) -> bool {
+        let Query::Range { from, to, limit } = query else {
+            return false;
+        };
+        let first = self.0.machine.extent(from, to.as_ref(), *limit);
+        first.more && (first.pairs as u64) < *limit
+    }
+
     /// A snapshot of the pairs alone, without the members of the cluster.
     pub(super) fn pair_chunks(&self) -> Vec<Chunk> {
         self.0.machine.snapshot()

@@ -118,7 +118,8 @@ pub enum Query {
         from: Bytes,
         /// The upper bound, exclusive. `None` means no bound.
         to: Option<Bytes>,
-        /// The maximum number of pairs to return. The reply's size in bytes is also limited.
+        /// The maximum number of pairs to return. A reply also ends after 32,768 pairs or about
+        /// 1 MiB.
         limit: u64,
     },
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use bytes::Bytes;
+use bytes::{Bytes, BytesMut};
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
@@ -16,6 +16,18 @@ use quorate::raft::StateMachine;
 /// The target size of a snapshot chunk or a range reply, in bytes. The last page or pair that is
 /// added may take the total over this size.
 const CHUNK_BYTES: Tunable = Tunable::new("bytes in a chunk", 64, 1 << 20);
+/// The most pairs in a range reply. Each pair costs time however small it is.
+const REPLY_PAIRS_MAX: Tunable = Tunable::new("pairs in a reply", 2, 1 << 15);
+
+/// The size of a range reply.
+#[derive(Debug, Default)]
+pub(super) struct Extent {
+    pub(super) pairs: usize,
+    /// The total size of the keys and values.
+    bytes: usize,
+    /// Whether the range has further pairs.
+    pub(super) more: bool,
+}
 
 /// A part of a snapshot or backup of the map. It holds consecutive key-value pairs.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
@@ -191,20 +203,39 @@ impl Pairs {
         pages.flat_map(|(_, page)| page.pairs()).skip(before)
     }
 
-    fn range(&self, from: &Bytes, to: Option<&Bytes>, limit: u64) -> Reply {
-        let mut pairs = Vec::new();
-        let mut bytes = 0;
+    /// Measures the reply to a range query.
+    pub(super) fn extent(&self, from: &Bytes, to: Option<&Bytes>, limit: u64) -> Extent {
+        let pairs_max = limit.min(REPLY_PAIRS_MAX.get() as u64);
+        let bytes_max = CHUNK_BYTES.get();
+        let mut extent = Extent::default();
         for (key, value) in self.pairs_from(from) {
             if to.is_some_and(|to| key >= &to[..]) {
                 break;
             }
-            if pairs.len() as u64 >= limit || bytes >= CHUNK_BYTES.get() {
-                return Reply::Pairs { pairs, more: true };
+            if extent.pairs as u64 >= pairs_max || extent.bytes >= bytes_max {
+                extent.more = true;
+                break;
             }
-            bytes += key.len() + value.len();
-            pairs.push((Bytes::copy_from_slice(key), Bytes::copy_from_slice(value)));
+            extent.pairs += 1;
+            extent.bytes += key.len() + value.len();
         }
-        Reply::Pairs { pairs, more: false }
+        extent
+    }
+
+    fn range(&self, from: &Bytes, to: Option<&Bytes>, limit: u64) -> Reply {
+        let extent = self.extent(from, to, limit);
+        // All keys and values share one allocation.
+        let mut block = BytesMut::with_capacity(extent.bytes);
+        let mut copy = |bytes: &[u8]| {
+            block.extend_from_slice(bytes);
+            block.split().freeze()
+        };
+        let mut pairs = Vec::with_capacity(extent.pairs);
+        for (key, value) in self.pairs_from(from).take(extent.pairs) {
+            pairs.push((copy(key), copy(value)));
+        }
+        let more = extent.more;
+        Reply::Pairs { pairs, more }
     }
 }
 

@@ -6,7 +6,6 @@ use quorate::raft::Index;
 
 use super::{Answer, BackupHeader, Chunk, Map, Operation, Query, Reply, ViewId};
 use crate::log_service::Client;
-use crate::pending::FULL;
 use crate::transport::CallError;
 
 /// A view that a node holds for this client. Dropping this asks the node to release the view.
@@ -49,17 +48,6 @@ impl Drop for HeldView<'_> {
     }
 }
 
-/// Sends the leader a request that may need a view. Also returns the node that responded.
-async fn begin(
-    client: &Client<Map>,
-    operation: Operation,
-) -> Result<(ProcessId, Answer), CallError> {
-    // A leader without a free view responds as if it were overloaded.
-    let busy = "the leader is overloaded, or busy with other backups and ranges: try again later";
-    let result = client.read_at_leader(operation).await;
-    result.map_err(|error| CallError::not_done(error.why().replace(FULL, busy)))
-}
-
 /// A backup in progress. The leader holds a view for it, as it does for [`Pages`].
 #[derive(Debug)]
 pub struct Download<'a> {
@@ -74,7 +62,8 @@ pub struct Download<'a> {
 impl<'a> Download<'a> {
     pub(super) async fn begin(client: &'a Client<Map>, cluster: &str) -> Result<Self, CallError> {
         let backup = fastrand::u64(..);
-        match begin(client, Operation::BeginBackup { backup }).await? {
+        let begin = Operation::BeginBackup { backup };
+        match client.read_at_leader(begin).await? {
             (node, Answer::Backup { summary, parts }) => Ok(Self {
                 view: HeldView::new(client, node, ViewId::Backup(backup)),
                 backup,
@@ -126,7 +115,8 @@ impl<'a> Download<'a> {
 ///
 /// If there are several pages, the leader holds a *view* of that moment until the last page is read
 /// or this value is dropped. A leader has only a few views. If all are taken, a new reader may
-/// replace one that has had no request for 60 s, or for 3 s if its reader is disconnected.
+/// replace one that has had no request for 60 s, or for 3 s if its reader is disconnected. A view
+/// also ends once its reader has been disconnected for 60 s.
 #[derive(Debug)]
 pub struct Pages<'a> {
     /// The range's random id.
@@ -159,7 +149,8 @@ impl<'a> Pages<'a> {
             left: limit,
         };
         let query = pages.query(from);
-        let (node, answer) = begin(client, Operation::BeginRange { range, query }).await?;
+        let begin = Operation::BeginRange { range, query };
+        let (node, answer) = client.read_at_leader(begin).await?;
         let reply = match answer {
             Answer::Replied(reply) => reply,
             Answer::FirstPage { index, reply } => {
@@ -169,13 +160,6 @@ impl<'a> Pages<'a> {
             other => return Err(CallError::senseless(&other)),
         };
         pages.first = Some(pages.advance(reply)?);
-        if pages.view.is_none() && pages.next_query().is_some() {
-            return Err(CallError::not_done(format_args!(
-                "the range has several pages, and the release of node {} cannot show them at one \
-                 moment: upgrade the nodes",
-                node.0
-            )));
-        }
         Ok(pages)
     }
 

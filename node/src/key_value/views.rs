@@ -2,7 +2,8 @@
 //! serves all pages of one backup or range.
 //!
 //! A view belongs to its id and not to a connection, so its reader can reconnect. It ends after its
-//! last page, or when its reader releases it. No view expires unless a new reader needs its slot.
+//! last page, when its reader releases it, or when its reader has been disconnected for a minute. The
+//! view of a connected reader expires only if a new reader needs its slot.
 
 use std::time::{Duration, Instant};
 
@@ -12,7 +13,7 @@ use quorate::replicated_log::StateMachine;
 use super::backup::contents;
 use super::{Answer, Chunk, Map, Query, Reply};
 use crate::environment::{Levels, Tunable, elapsed, now};
-use crate::log_service::{self, NewView, PageRequest, Refusal, ViewId, WaitingClient};
+use crate::log_service::{NewView, PageRequest, Refusal, ViewId, WaitingClient};
 use crate::transport::Presence;
 
 /// The maximum number of views, each of which can retain a copy of the data. Ranges get one fewer,
@@ -22,6 +23,8 @@ const VIEWS_MAX: Tunable = Tunable::new("views of readers", 2, 4);
 const IDLE: Duration = Duration::from_secs(60);
 /// The same for a view whose reader is disconnected, and may only be reconnecting.
 const IDLE_WITHOUT_CONNECTION: Duration = Duration::from_secs(3);
+/// The time without a connection after which a view ends.
+const ABANDONED: Duration = Duration::from_secs(60);
 
 #[derive(Debug)]
 enum Contents {
@@ -45,6 +48,8 @@ struct ReaderView {
     reader: Presence,
     /// The time of the last request.
     requested: Instant,
+    /// The last time at which the reader was known to be connected.
+    connected: Instant,
 }
 
 impl ReaderView {
@@ -65,7 +70,9 @@ impl ReaderView {
     }
 
     fn send_page(&mut self, request: PageRequest<Query>, client: &WaitingClient) {
-        (self.reader, self.requested) = (client.presence(), now());
+        self.reader = client.presence();
+        self.requested = now();
+        self.connected = self.requested;
         let (answer, is_last) = match (&self.contents, &request) {
             (Contents::Backup(chunks), &PageRequest::Backup { part, .. })
                 if part < chunks.len() as u64 =>
@@ -111,24 +118,22 @@ fn is_last_page(query: &Query, reply: &Reply) -> bool {
 
 #[derive(Debug, Default)]
 pub(super) struct Views {
-    /// The requests whose linearizable reads have completed in this iteration of the event loop.
-    confirmed: Vec<(NewView<Query>, WaitingClient)>,
     views: Vec<ReaderView>,
 }
 
 impl Views {
-    pub(super) fn on_confirmed(&mut self, view: NewView<Query>, client: WaitingClient) {
-        self.confirmed.push((view, client));
-    }
-
-    /// Answers the confirmed requests.
-    pub(super) fn update(&mut self, state: &log_service::View<'_, Map>) {
-        for (view, client) in std::mem::take(&mut self.confirmed) {
-            client.respond(self.begin(view, &client, &state.applied.machine, state.commit));
+    /// Ends the views whose readers have been disconnected for too long.
+    pub(super) fn end_abandoned(&mut self) {
+        for view in &mut self.views {
+            if view.reader.is_connected() {
+                view.connected = now();
+            }
         }
+        self.views.retain(|it| elapsed(it.connected) < ABANDONED);
     }
 
-    fn begin(
+    /// Begins a backup or a range on `map`, which includes all acknowledged writes.
+    pub(super) fn begin(
         &mut self,
         view: NewView<Query>,
         client: &WaitingClient,
@@ -145,11 +150,11 @@ impl Views {
                 (Contents::Backup(chunks), Answer::Backup { summary, parts })
             }
             NewView::Range { query, .. } => {
-                let reply = map.query(&query);
-                if is_last_page(&query, &reply) {
-                    return Ok(Answer::Replied(reply));
+                if !map.has_several_pages(&query) {
+                    return Ok(Answer::Replied(map.query(&query)));
                 }
                 self.make_room(id)?;
+                let reply = map.query(&query);
                 let map = map.clone();
                 let answer = Answer::FirstPage { index, reply };
                 (Contents::Range { index, map }, answer)
@@ -160,6 +165,7 @@ impl Views {
             contents,
             reader: client.presence(),
             requested: now(),
+            connected: now(),
         });
         Ok(answer)
     }
@@ -192,8 +198,7 @@ impl Views {
     }
 
     pub(super) fn add_levels(&self, levels: &mut Levels) {
-        levels.empty("waiting views", self.confirmed.len());
-        // The view of a reader that has vanished stays until another reader needs its slot.
+        // The view of a reader that has vanished may stay for a minute.
         let (views, max) = (self.views.len() as u64, VIEWS_MAX.get() as u64);
         levels.at_most("views", views, max);
     }

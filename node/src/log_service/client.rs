@@ -352,7 +352,12 @@ impl<V: Values> Client<V> {
                                 | Refusal::DiskNearlyFull
                         )
                     );
-                failures.record(node, trouble.clue(), trouble.to_string());
+                // An attempt that the deadline has cut short says less than an earlier refusal.
+                let is_cut_short =
+                    matches!(trouble, Trouble::NoAnswer(NoAnswer::Silent)) && !has_time(deadline);
+                if !(is_cut_short && failures.has_given_reason(node)) {
+                    failures.record(node, trouble.clue(), trouble.describe(call));
+                }
                 let is_denied = match trouble {
                     Trouble::Refused(Refusal::NotLeader {
                         leader: Some(leader),
@@ -475,6 +480,20 @@ impl Trouble {
         }
     }
 
+    /// Explains why `call` has failed.
+    fn describe<C, Q>(&self, call: &Call<C, Q>) -> String {
+        match (self, call) {
+            // A leader without a free view responds as if it were overloaded.
+            (
+                Self::Refused(Refusal::Full),
+                Call::Operation(Operation::BeginRange { .. } | Operation::BeginBackup { .. }),
+            ) => "the leader's views were busy with other backups and ranges, or it was \
+                  overloaded: raise the timeout, or try again later"
+                .to_owned(),
+            _ => self.to_string(),
+        }
+    }
+
     /// Whether the node has too many requests or connections.
     fn is_overload(&self) -> bool {
         match self {
@@ -527,8 +546,9 @@ impl Display for Trouble {
             Self::Refused(Refusal::NoView) => {
                 write!(
                     f,
-                    "the node has lost the moment that was being read, because it has restarted or \
-                     another reader has replaced the idle view: start again"
+                    "the node has lost the moment that was being read, because it has restarted, \
+                     another reader has replaced the idle view, or this one was disconnected for a \
+                     minute: start again"
                 )
             }
             Self::Refused(Refusal::NotTransferred) => {

@@ -78,7 +78,12 @@ pub trait Extras<M: StateMachine>: Debug + Send + 'static {
     }
 
     /// Called once a linearizable read has confirmed that the state is current.
-    fn begin_view(&mut self, _view: NewView<M::Query>, client: WaitingClient) {
+    fn begin_view(
+        &mut self,
+        _view: NewView<M::Query>,
+        client: &WaitingClient,
+        _state: &View<'_, M>,
+    ) {
         client.respond(unsupported(VIEWS));
     }
 

@@ -361,6 +361,10 @@ impl<M: Machine> Service<Raft<M>> for MemberService<M> {
         self.inner_mut().was_busy(time);
     }
 
+    fn has_work(&self) -> bool {
+        self.inner().has_work()
+    }
+
     fn turned(&mut self, state: &State<M>) {
         self.has_decided = false;
         self.inner_mut().turned(state);

@@ -17,6 +17,7 @@ mod machine;
 mod member_service;
 mod metrics;
 mod operations;
+mod reads;
 mod reclaim;
 mod routing;
 mod service;

@@ -6,23 +6,28 @@ use std::time::Duration;
 use super::access::authorise;
 use super::compaction::{Compaction, entry_bytes};
 use super::metrics::Metrics;
+use super::reads::{Read, Reader, Reads};
 use super::space::Space;
 use super::status::status;
 use super::transfers::Transfers;
-use super::waiting::{Purpose, Waiting, WaitingClient, refusal_if_unsent};
+use super::waiting::{Waiting, WaitingClient, refusal_if_unsent};
 use super::{
     Answer, Extras, KeyValueSettings, Log, Machine, NewView, Operation, OperationOf, PageRequest,
     Refusal, View,
 };
-use crate::environment::Levels;
+use crate::environment::{Levels, now};
 use crate::runtime::{Inspection, Service, draw};
 use crate::storage::{self, DiskSpace, Version1Log};
 use crate::tls::Principal;
 use crate::transport::{self, Caller, Outbox, Unusable, Wire};
 use crate::window::{ACCEPTED, Arrival, Window, count_shed};
 use quorate::protocol::{ProcessId, ProcessSet, Protocol, RecordOf, ValueChecks};
-use quorate::replicated_log::{self as log, Origin, Output, Request, Term, Ticket, Timer};
+use quorate::replicated_log::{self as log, Origin, Output, Request, Term, Timer};
 use quorate::timing::LogTimeouts;
+
+/// The number of requests by which backups and the pages of views may exceed the window. An overload
+/// would otherwise starve them.
+const RESERVED_FOR_VIEWS: usize = 64;
 
 /// A node's service for the machine `M`, on either log.
 #[derive(Debug)]
@@ -34,6 +39,7 @@ pub struct LogService<M: Machine> {
     /// The node's term, if it was the leader after the previous iteration of the event loop.
     leads: Option<Term>,
     waiting: Waiting<M>,
+    reads: Reads<M::Query>,
     window: Window,
     compaction: Compaction,
     extras: M::Extras,
@@ -63,6 +69,7 @@ impl<M: Machine> LogService<M> {
             settings,
             leads: None,
             waiting: Waiting::default(),
+            reads: Reads::default(),
             window: Window::new(&ACCEPTED),
             extras,
             transfers: Transfers::default(),
@@ -91,13 +98,13 @@ impl<M: Machine> LogService<M> {
         operation: OperationOf<M::Values>,
         known: Option<ProcessSet>,
     ) {
-        let arrival = Arrival::beside(self.waiting.count());
+        let arrival = Arrival::beside(self.pending());
         let if_unsent = refusal_if_unsent(&operation, self.me);
         let latency = self.metrics.latency.clone();
         let waiting = WaitingClient::new(caller, known, if_unsent, arrival, latency);
         match operation {
             Operation::Open { client } => {
-                if !self.sheds(&waiting) {
+                if !self.sheds(&waiting, 0) {
                     self.waiting.open(client, waiting);
                 }
             }
@@ -106,36 +113,41 @@ impl<M: Machine> LogService<M> {
                 Err(response) => waiting.respond(response),
             },
             Operation::Read(query) => {
-                if self.admits_read(&query, &waiting) {
-                    self.waiting.read(query, waiting, Purpose::Reply);
+                if self.admits_query(&query, &waiting, 0) {
+                    self.reads.push(Read::Query(query), waiting);
                 }
             }
             Operation::BeginRange { range, query } => {
-                if self.admits_read(&query, &waiting) {
-                    self.begin_view(NewView::Range { range, query }, waiting);
+                if self.admits_query(&query, &waiting, 0) {
+                    let view = NewView::Range { range, query };
+                    self.reads.push(Read::NewView(Box::new(view)), waiting);
                 }
             }
             Operation::BeginBackup { backup } => {
-                self.begin_view(NewView::Backup { backup }, waiting)
+                if !self.sheds(&waiting, RESERVED_FOR_VIEWS) {
+                    let view = NewView::Backup { backup };
+                    self.reads.push(Read::NewView(Box::new(view)), waiting);
+                }
             }
             Operation::ContinueRange {
                 range,
                 index,
                 query,
-            } => match M::accept_query(&query) {
-                Ok(()) => {
-                    let request = PageRequest::Range {
+            } => {
+                if self.admits_query(&query, &waiting, RESERVED_FOR_VIEWS) {
+                    let page = PageRequest::Range {
                         range,
                         index,
                         query,
                     };
-                    self.extras.send_page(request, &waiting);
+                    self.reads.push(Read::Page(Box::new(page)), waiting);
                 }
-                Err(response) => waiting.respond(response),
-            },
+            }
             Operation::CopyPart { backup, part } => {
-                let request = PageRequest::Backup { backup, part };
-                self.extras.send_page(request, &waiting);
+                if !self.sheds(&waiting, RESERVED_FOR_VIEWS) {
+                    let page = PageRequest::Backup { backup, part };
+                    self.reads.push(Read::Page(Box::new(page)), waiting);
+                }
             }
             Operation::ReleaseView(view) => self.extras.release_view(view, &waiting),
             Operation::Hashes => self.extras.hashes(&waiting),
@@ -148,23 +160,24 @@ impl<M: Machine> LogService<M> {
         }
     }
 
+    /// The number of accepted requests that have had no response yet.
+    fn pending(&self) -> usize {
+        self.waiting.count() + self.reads.count()
+    }
+
     /// Whether a query is valid, and the node is not overloaded. Otherwise refuses the query.
-    fn admits_read(&mut self, query: &M::Query, waiting: &WaitingClient) -> bool {
+    fn admits_query(&mut self, query: &M::Query, waiting: &WaitingClient, reserve: usize) -> bool {
         if let Err(response) = M::accept_query(query) {
             waiting.respond(response);
             return false;
         }
-        !self.sheds(waiting)
+        !self.sheds(waiting, reserve)
     }
 
-    /// A linearizable read ensures that the view includes all acknowledged writes.
-    fn begin_view(&mut self, view: NewView<M::Query>, waiting: WaitingClient) {
-        self.confirm(Purpose::View(Box::new(view)), waiting);
-    }
-
-    /// Refuses a request that adds load if the node is overloaded, and returns whether it did.
-    fn sheds(&mut self, waiting: &WaitingClient) -> bool {
-        if self.window.has_room(self.waiting.count()) {
+    /// Refuses a request that adds load if the node is overloaded, and returns whether it did. The
+    /// request may exceed the window by `reserve` requests.
+    fn sheds(&mut self, waiting: &WaitingClient, reserve: usize) -> bool {
+        if self.window.has_room(self.pending().saturating_sub(reserve)) {
             return false;
         }
         count_shed();
@@ -185,16 +198,11 @@ impl<M: Machine> LogService<M> {
             return waiting.refuse(refusal);
         }
         // The retry of a pending command adds no load.
-        if !self.window.has_room(self.waiting.count()) && !self.waiting.has(&origin) {
+        if !self.window.has_room(self.pending()) && !self.waiting.has(&origin) {
             count_shed();
             return waiting.refuse(Refusal::Full);
         }
         self.waiting.execute(origin, command, state.last, waiting);
-    }
-
-    /// Queues a linearizable read only to confirm leadership. The value that it reads is ignored.
-    fn confirm(&mut self, purpose: Purpose<M::Query>, waiting: WaitingClient) {
-        self.waiting.read(M::empty_query(), waiting, purpose);
     }
 
     fn transfer(&mut self, state: &View<'_, M>, to: Option<ProcessId>, waiting: WaitingClient) {
@@ -207,7 +215,7 @@ impl<M: Machine> LogService<M> {
             }
             // The target is this node, which already leads. Confirm that with a quorum, because
             // the node may have been deposed without knowing it.
-            leader if leader == to => self.confirm(Purpose::Leadership, waiting),
+            leader if leader == to => self.reads.push(Read::Leadership, waiting),
             // A transfer stops all writes, so do not start one that cannot succeed. While
             // one is under way, a refusal would wrongly tell its client that it has failed.
             _ if let Some(peer) = to.filter(|it| self.space.is_unreachable(*it))
@@ -237,7 +245,7 @@ impl<M: Machine> LogService<M> {
                 Ok(Answer::Replied(reply)),
             ),
             Output::Ended { origin } => (self.waiting.take_by_origin(origin), Err(Refusal::Ended)),
-            Output::Answered { ticket, reply } => return self.on_read(ticket, reply),
+            Output::Answered { ticket, .. } => return self.reads.on_confirmed(ticket),
             Output::Refused { request, why } => return self.refuse(request, why),
             Output::Leads { term } => return tracing::info!(term, "became leader"),
             Output::Compacted { last } => {
@@ -257,15 +265,30 @@ impl<M: Machine> LogService<M> {
         }
     }
 
-    fn on_read(&mut self, ticket: Ticket, reply: M::Reply) {
-        let Some((waiting, purpose)) = self.waiting.take_with_purpose(ticket) else {
+    /// Serves as many reads as one iteration of the event loop may.
+    fn serve_reads(&mut self, state: &View<'_, M>) {
+        if !self.reads.has_ready() {
             return;
-        };
-        self.window.on_response(waiting.arrival, false);
-        match purpose {
-            Purpose::Reply => waiting.answer(Answer::Replied(reply)),
-            Purpose::View(view) => self.extras.begin_view(*view, waiting),
-            Purpose::Leadership => waiting.name_leader(self.me),
+        }
+        let (mut served, since) = (0, now());
+        while let Some(Reader { read, client }) = self.reads.next(served, since) {
+            if !client.is_connected() {
+                continue;
+            }
+            served += 1;
+            // A page needs no round trip, so its latency would make all other requests seem late.
+            let is_measured = !matches!(read, Read::Page(_));
+            match read {
+                Read::Query(query) => {
+                    client.answer(Answer::Replied(state.applied.machine.query(&query)));
+                }
+                Read::NewView(view) => self.extras.begin_view(*view, &client, state),
+                Read::Page(request) => self.extras.send_page(*request, &client),
+                Read::Leadership => client.name_leader(self.me),
+            }
+            if is_measured {
+                self.window.on_response(client.arrival, false);
+            }
         }
     }
 
@@ -276,6 +299,9 @@ impl<M: Machine> LogService<M> {
                 // The next leader may still commit the pending commands, so their outcome is
                 // unknown.
                 self.waiting.refuse_all(&Refusal::Deposed { leader });
+                for client in self.reads.take_unconfirmed() {
+                    client.refuse(Refusal::Deposed { leader });
+                }
             }
             if let Some(term) = leads {
                 self.transfers.on_election(term);
@@ -290,11 +316,12 @@ impl<M: Machine> LogService<M> {
         }
         self.waiting.forget_past_commands(state.last);
         self.extras.turned(state);
+        self.serve_reads(state);
     }
 
     pub(super) fn add_levels(&self, log: &impl Log<M>, levels: &mut Levels) {
         let state = log.view(self.me);
-        levels.empty("waiting requests", self.waiting.count());
+        levels.empty("waiting requests", self.pending());
         levels.at_most("uncommitted entries", log.uncommitted(), 0);
         levels.empty("unwritten snapshots", state.taken.iter().len());
         let bytes = log.committed_bytes(state.compacted(), entry_bytes::<M>) as u64;
@@ -322,7 +349,7 @@ impl<M: Machine> LogService<M> {
                 .filter_map(|proposal| self.waiting.take_by_proposal(proposal))
                 .collect(),
             Request::Read(reads) => (reads.iter())
-                .filter_map(|(ticket, _)| self.waiting.take_by_ticket(*ticket))
+                .flat_map(|(ticket, _)| self.reads.take_refused(*ticket))
                 .collect(),
             Request::TakeSnapshot | Request::Compact => Vec::new(),
             // Another transfer is under way, so let the client wait for its result.
@@ -423,7 +450,9 @@ where
     }
 
     fn submit(&mut self, log: &P::State) -> Vec<Request<M>> {
-        (self.waiting.take_requests())
+        let confirmation = self.reads.submit().map(|ticket| (ticket, M::empty_query()));
+        (self.waiting.take_request().into_iter())
+            .chain(confirmation.map(|read| Request::Read(vec![read])))
             .chain(self.compaction.take_request(log, self.me))
             .chain(self.transfers.take_requests())
             .collect()
@@ -433,12 +462,15 @@ where
         self.extras.was_busy(time);
     }
 
+    fn has_work(&self) -> bool {
+        self.reads.has_ready()
+    }
+
     fn turned(&mut self, log: &P::State) {
         let view = log.view(self.me);
         self.after_turn(&view);
         self.compaction.update(log, &view, &self.space.disk);
-        self.metrics
-            .update(P::State::GAUGES, &view, self.waiting.count());
+        self.metrics.update(P::State::GAUGES, &view, self.pending());
     }
 
     fn prepare(&mut self, log: &P::State) -> Option<(RecordOf<P>, P::Durable)> {

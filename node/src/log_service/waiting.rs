@@ -1,4 +1,4 @@
-//! The clients that are waiting for a response, and the requests that have not been submitted yet.
+//! The clients that are waiting for a response, and the proposals that have not been submitted yet.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -8,21 +8,10 @@ use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::{ClientId, Index, Origin, Proposal, Request, StateMachine, Ticket};
 use serde::Serialize;
 
-use super::{Answer, NewView, Operation, Refusal, Status};
+use super::{Answer, Operation, Refusal, Status};
 use crate::environment::elapsed;
 use crate::transport::{Caller, NoRoom, Presence};
 use crate::window::Arrival;
-
-/// The reason why a client waits for the server's output.
-#[derive(Debug)]
-pub(super) enum Purpose<Q> {
-    /// The output is sent to the client as its answer.
-    Reply,
-    /// A backup or a range begins once a linearizable read has completed.
-    View(Box<NewView<Q>>),
-    /// A linearizable read confirms that this node is still the leader.
-    Leadership,
-}
 
 #[derive(Debug)]
 pub struct WaitingClient {
@@ -55,6 +44,10 @@ impl WaitingClient {
 
     pub(crate) fn presence(&self) -> Presence {
         self.caller.presence()
+    }
+
+    pub(super) fn is_connected(&self) -> bool {
+        self.caller.is_connected()
     }
 
     /// Sends a response that names no node.
@@ -112,9 +105,8 @@ pub(super) fn naming_only(known: ProcessSet, mut refusal: Refusal) -> Refusal {
 #[derive_where(Debug, Default)]
 pub(super) struct Waiting<M: StateMachine> {
     proposals: Vec<Proposal<M::Command>>,
-    reads: Vec<(Ticket, M::Query)>,
-    /// The clients that are waiting for a session to open or for a read to complete.
-    by_ticket: HashMap<Ticket, (WaitingClient, Purpose<M::Query>)>,
+    /// The clients that are waiting for a session to open.
+    by_ticket: HashMap<Ticket, WaitingClient>,
     /// The clients that are waiting for a command's result, each with the command's log index.
     by_origin: HashMap<Origin, (WaitingClient, Index)>,
     /// The index up to which the server has replied to commands.
@@ -132,7 +124,10 @@ impl<M: StateMachine> Waiting<M> {
     }
 
     pub(super) fn open(&mut self, client: ClientId, waiting: WaitingClient) {
-        let ticket = self.draw_ticket(waiting, Purpose::Reply);
+        // Tickets are random, so that nodes do not use the same ones. Otherwise a leader could match
+        // the reply to another node's request with one of its own clients.
+        let ticket = fastrand::u64(..);
+        self.by_ticket.insert(ticket, waiting);
         (self.proposals).push(Proposal::OpenSession { client, ticket });
     }
 
@@ -158,42 +153,13 @@ impl<M: StateMachine> Waiting<M> {
         self.by_origin.insert(origin, (waiting, index));
     }
 
-    pub(super) fn read(
-        &mut self,
-        query: M::Query,
-        waiting: WaitingClient,
-        purpose: Purpose<M::Query>,
-    ) {
-        let ticket = self.draw_ticket(waiting, purpose);
-        self.reads.push((ticket, query));
-    }
-
-    /// Registers a waiting client under a new ticket. Tickets are random, so that nodes do not use
-    /// the same ones. Otherwise a leader could match the reply to another node's request with one
-    /// of its own clients.
-    fn draw_ticket(&mut self, waiting: WaitingClient, purpose: Purpose<M::Query>) -> Ticket {
-        let ticket = fastrand::u64(..);
-        self.by_ticket.insert(ticket, (waiting, purpose));
-        ticket
-    }
-
-    /// Takes the queued proposals as one request, and the queued reads as another.
-    pub(super) fn take_requests(&mut self) -> impl Iterator<Item = Request<M>> + use<M> {
+    /// Takes the queued proposals as one request.
+    pub(super) fn take_request(&mut self) -> Option<Request<M>> {
         let proposals = std::mem::take(&mut self.proposals);
-        let reads = std::mem::take(&mut self.reads);
-        let proposals = (!proposals.is_empty()).then_some(Request::Propose(proposals));
-        let reads = (!reads.is_empty()).then_some(Request::Read(reads));
-        proposals.into_iter().chain(reads)
+        (!proposals.is_empty()).then_some(Request::Propose(proposals))
     }
 
     pub(super) fn take_by_ticket(&mut self, ticket: Ticket) -> Option<WaitingClient> {
-        self.take_with_purpose(ticket).map(|(waiting, _)| waiting)
-    }
-
-    pub(super) fn take_with_purpose(
-        &mut self,
-        ticket: Ticket,
-    ) -> Option<(WaitingClient, Purpose<M::Query>)> {
         self.by_ticket.remove(&ticket)
     }
 
@@ -215,7 +181,6 @@ impl<M: StateMachine> Waiting<M> {
         // Respond in sorted order, so that simulations are deterministic.
         let by_ticket = BTreeMap::from_iter(self.by_ticket.drain()).into_values();
         let by_origin = BTreeMap::from_iter(self.by_origin.drain()).into_values();
-        let by_ticket = by_ticket.map(|(waiting, _)| waiting);
         for waiting in by_ticket.chain(by_origin.map(|(waiting, _)| waiting)) {
             waiting.refuse(refusal.clone());
         }

@@ -138,6 +138,12 @@ pub trait Service<P: Protocol>: Send + 'static {
     /// Called at the end of each iteration of the event loop.
     fn turned(&mut self, state: &P::State);
 
+    /// Whether the service has left work for the next call of [`Service::turned`]. The event loop
+    /// then begins another iteration without waiting for an event.
+    fn has_work(&self) -> bool {
+        false
+    }
+
     /// Returns a snapshot record that the process will write soon, and the durable state after that
     /// record. The node stores the snapshot in the background, and then calls
     /// [`Service::prepared`].

@@ -181,6 +181,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         loop {
             let is_ready = self.surroundings.service.is_ready(self.process.state());
             readiness.set(is_ready && leaves_by.is_none());
+            let has_work = self.surroundings.service.has_work();
             let mut poll_inboxes = |context: &mut Context<'_>| {
                 messages
                     .poll_recv_many(context, &mut received, turn_max)
@@ -188,6 +189,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                     || requests
                         .poll_recv_many(context, &mut asked, turn_max)
                         .is_ready()
+                    || has_work
             };
             // Answer the simulator's requests for resource usage without running an iteration. An
             // extra iteration would hide a lost wake-up, by doing the work that was left waiting.

@@ -10,6 +10,7 @@ use quorate_node::transport::Calls;
 use quorate_test_support::{Cluster, PATIENCE, Running, Text};
 use tokio::time::Instant;
 
+mod crowds;
 mod simulated;
 mod upgrade;
 

@@ -9,7 +9,7 @@ use quorate_node::key_value::{
     Answer, Client, Operation, PROTOCOL, Pages, Query, Refusal, Reply, Session,
 };
 use quorate_node::transport::{CallError, Calls};
-use quorate_simulation::harness::{CLUSTER, kill};
+use quorate_simulation::harness::{CLUSTER, add_client_latency, kill};
 use quorate_test_support::{PATIENCE, Text};
 
 use crate::uneven_disks::{on_both_logs, on_log};
@@ -258,5 +258,41 @@ fn a_delayed_request_to_begin_a_range_cannot_change_its_moment() {
         session.delete("z".into()).await.unwrap();
         reader.begin_range(0).await.unwrap();
         assert_eq!(reader.page(0, index, "d").await, Err(Refusal::NoView));
+    });
+}
+
+#[test]
+fn a_view_ends_once_its_reader_has_been_disconnected_for_a_minute() {
+    on_log(PROTOCOL, async |mut session| {
+        fill(&mut session).await;
+        let [first, second] = [(); 2].map(|()| Connection::beside(session.client()));
+        let index = first.begin_range(0).await.unwrap();
+        first.begin_range(1).await.unwrap();
+        first.begin_backup(0).await.unwrap();
+        // The time before the disconnection does not count.
+        pause(100).await;
+        drop(first);
+        pause(58).await;
+        assert_eq!(second.page(0, index, "d").await, Ok(true));
+        pause(4).await;
+        assert_eq!(second.page(1, index, "d").await, Err(Refusal::NoView));
+        assert_eq!(second.copy(0, 0).await, Err(Refusal::NoView));
+        assert_eq!(second.page(0, index, "d").await, Ok(true));
+    });
+}
+
+#[test]
+fn a_reader_whose_last_attempt_is_cut_short_is_still_told_that_the_views_were_busy() {
+    on_log(PROTOCOL, async |mut session| {
+        fill(&mut session).await;
+        let other = Connection::beside(session.client());
+        for range in 0..3 {
+            other.begin_range(range).await.unwrap();
+        }
+        let _slow = add_client_latency(Duration::from_millis(200));
+        for _ in 0..4 {
+            let error = range(session.client()).await.unwrap_err();
+            error.why().assert_contains("views were busy");
+        }
     });
 }

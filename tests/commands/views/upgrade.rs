@@ -1,18 +1,18 @@
-//! Ranges and backups while a cluster of 8390e480, which has no views, is upgraded.
+//! Ranges and backups while a cluster of d6c4e122 is upgraded.
 
 use std::path::Path;
 use std::process::Output;
 
 use quorate_node::key_value::Backup;
-use quorate_test_support::{Running, Text, command_of, current_program, serve_with};
+use quorate_test_support::{Running, command_of, current_program, serve_with};
 
 use super::{fill, keys};
 use crate::upgrade::{created_by, old_program};
 
 #[test]
 #[ignore = "builds the released program from git history: .ci/nightly runs it"]
-fn during_an_upgrade_backups_work_and_only_a_long_range_needs_an_upgraded_leader() {
-    let (old, new) = (&*old_program("8390e480"), current_program());
+fn during_an_upgrade_backups_and_ranges_work_with_either_release_on_either_side() {
+    let (old, new) = (&*old_program("d6c4e122"), current_program());
     for protocol in ["raft", "multi-paxos"] {
         let (cluster, mut made) = created_by(old, protocol);
         fill(&cluster);
@@ -29,21 +29,15 @@ fn during_an_upgrade_backups_work_and_only_a_long_range_needs_an_upgraded_leader
         for leader in [0, 1] {
             cluster.elect(leader);
             for client in [old, new] {
-                // More backups than views, although the old program releases none.
+                // These are more backups than views.
                 for _ in 0..5 {
                     let file = stdout(run(client, "backup --to -"));
                     assert_eq!(Backup::read(&mut &file[..]).unwrap().summary.keys, 5);
                 }
                 assert_eq!(keys(&stdout(run(client, "range c e"))), ["c", "d"]);
                 assert_eq!(keys(&stdout(run(client, "range --limit 2"))), ["b", "c"]);
-                let long = run(client, "range");
-                if client == new && leader == 0 {
-                    assert_eq!((long.status.code(), long.stdout.len()), (Some(4), 0));
-                    let error = String::from_utf8(long.stderr).unwrap();
-                    error.assert_contains("upgrade the nodes");
-                } else {
-                    assert_eq!(keys(&stdout(long)), ["b", "c", "d", "e", "z"]);
-                }
+                let long = stdout(run(client, "range"));
+                assert_eq!(keys(&long), ["b", "c", "d", "e", "z"]);
             }
         }
     }
