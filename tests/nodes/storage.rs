@@ -436,10 +436,36 @@ fn a_store_that_was_never_finished_is_made_anew_and_not_opened() {
 fn a_store_that_another_is_making_is_not_made() {
     let directory = tempfile::tempdir().expect("a directory");
     let half = directory.path().join("quorate.redb.unfinished");
-    let other = std::fs::File::create(&half).expect("it is a file");
-    other.lock().expect("nobody has it");
+    let _other = redb::Database::create(&half).expect("nobody has it");
+    let written = std::fs::read(&half).expect("it is a file");
     let used = Store::create(directory.path(), &identity(), 0).expect_err("another has it");
     assert!(matches!(used, Error::InUse), "{used:?}");
+    assert!(std::fs::read(&half).is_ok_and(|found| found == written));
+}
+
+#[test]
+fn of_several_creations_in_one_directory_exactly_one_succeeds_and_its_store_is_intact() {
+    for _ in 0..10 {
+        let directory = tempfile::tempdir().expect("a directory");
+        let create = || Store::create(directory.path(), &identity(), 1 << 16);
+        let mut stores = std::thread::scope(|scope| {
+            // The others keep trying during each stage of the first one's work.
+            let keep_trying = || loop {
+                match create() {
+                    Err(Error::InUse) => {}
+                    Err(Error::NotEmpty) => return None,
+                    created => return Some(created.expect("nobody disturbs it")),
+                }
+            };
+            let threads = [(); 3].map(|()| scope.spawn(keep_trying));
+            Vec::from_iter(threads.into_iter().filter_map(|it| it.join().unwrap()))
+        });
+        assert_eq!(stores.len(), 1);
+        stores[0].write(batch(ONE, [1])).expect("there is room");
+        drop(stores);
+        let (store, _) = Store::open(directory.path(), &identity()).expect("its own");
+        assert_eq!(read(&store), [vec![record(1)], vec![]]);
+    }
 }
 
 /// How much room is set aside in tests.

@@ -69,6 +69,7 @@ impl From<runtime::Error> for Exit {
                 ) => Self::OtherDisk,
                 // The simulation rolls no disk back.
                 storage::Error::Contradicted(_) => Self::Failed(format!("a false alarm: {it}")),
+                storage::Error::Stopped => Self::Failed(format!("an exit without a cause: {it}")),
                 _ => Self::Disk(it.to_string()),
             },
             _ => Self::Failed(error.to_string()),

@@ -20,7 +20,7 @@ pub enum Access {
     Write,
     /// The file is created if it is missing.
     Create,
-    /// The file is created or truncated. Opening it fails with `WouldBlock` if it is locked.
+    /// The file is created or truncated.
     Overwrite,
 }
 
@@ -84,13 +84,10 @@ impl FileSystem for OsFiles {
         let creates = matches!(access, Access::Create | Access::Overwrite);
         let mut options = File::options();
         options.read(true).write(access != Access::Read);
-        let file = options.create(creates).mode(0o600).open(path)?;
-        if access == Access::Overwrite {
-            file.try_lock()?;
-            file.set_len(0)?;
-            // Release the lock, because redb locks the file itself.
-            file.unlock()?;
-        }
+        options
+            .create(creates)
+            .truncate(access == Access::Overwrite);
+        let file = options.mode(0o600).open(path)?;
         Ok(Box::new(FileBackend::new(file)))
     }
 

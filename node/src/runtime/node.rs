@@ -125,9 +125,7 @@ impl<P: Protocol, S: Service<P>, L: Accept> Node<P, S, L> {
             result = turns::run(self.boxed(), stop, readiness, checks) => result,
         };
         readiness.set(false);
-        // Prefer the integrity check's error, which names the root cause. After one thread has
-        // found damage, the others see only that the storage engine has stopped.
-        result.map_err(|error| integrity.check().err().map_or(error, Error::from))
+        result.map_err(|error| root_cause(error, &integrity))
     }
 
     fn boxed(self) -> Node<P, S, Listener> {
@@ -143,6 +141,17 @@ impl<P: Protocol, S: Service<P>, L: Accept> Node<P, S, L> {
             trace: self.trace,
         }
     }
+}
+
+/// Replaces an error by its cause. After one thread has met damage or an I/O error, the others see
+/// only that the storage engine has stopped, and any of them may be the first to stop the node.
+fn root_cause(error: Error, store: &Integrity) -> Error {
+    let cause = match (store.check(), &error) {
+        (Err(damage), _) => Some(damage),
+        (Ok(()), Error::Storage(error)) => store.cause_of(error),
+        (Ok(()), _) => None,
+    };
+    cause.map_or(error, Error::from)
 }
 
 /// Waits until the store is damaged, or a peer reports a different store id for this node.

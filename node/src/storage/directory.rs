@@ -4,7 +4,10 @@
 //! repeated.
 
 use std::io;
+use std::ops::Bound;
 use std::path::Path;
+
+use redb::BackendError;
 
 use super::overlay::Overlay;
 use super::{Disk, Error};
@@ -22,9 +25,30 @@ const UNFINISHED: &str = "quorate.redb.unfinished";
 /// replicated data, so they do not prevent the creation of a store.
 const COPIES: [&str; 2] = ["last-cluster.toml", "last-revoked.txt"];
 
-/// Creates the file for a new store's tables. A file left by an interrupted creation is
+/// Creates and locks the file for a new store's tables. A file left by an interrupted creation is
 /// overwritten, because it holds no acknowledged data.
 pub(super) fn create(directory: &Path) -> Result<Box<dyn Disk>, Error> {
+    check_empty(directory)?;
+    let path = directory.join(UNFINISHED);
+    let file = file_system().open(&path, Access::Create)?;
+    // redb's writer locks this byte too, and releases it when it closes the file.
+    match file.try_lock_range(Bound::Included(0), Bound::Included(0)) {
+        Ok(true) | Err(BackendError::Unsupported) => {}
+        Ok(false) => return Err(Error::InUse),
+        Err(error) => return Err(error.into()),
+    }
+    // Another creation may have finished meanwhile. The open file is then either its store, which
+    // has lost this name, or a new and empty one.
+    if let Err(error) = check_empty(directory) {
+        let _ = file_system().remove(&path);
+        return Err(error);
+    }
+    file.set_len(0)?;
+    Ok(file)
+}
+
+/// Fails unless a directory has only what an interrupted creation leaves. Creates a missing one.
+fn check_empty(directory: &Path) -> Result<(), Error> {
     let names = file_system().prepare_directory(directory)?;
     // An existing log file may hold real data. Overwrite it only if an unfinished database file
     // shows that the store's creation was interrupted.
@@ -33,10 +57,7 @@ pub(super) fn create(directory: &Path) -> Result<Box<dyn Disk>, Error> {
     if !(names.iter()).all(|name| name.to_str().is_some_and(is_leftover)) {
         return Err(Error::NotEmpty);
     }
-    match file_system().open(&directory.join(UNFINISHED), Access::Overwrite) {
-        Err(error) if error.kind() == io::ErrorKind::WouldBlock => Err(Error::InUse),
-        opened => Ok(opened?),
-    }
+    Ok(())
 }
 
 /// Whether a store may be created in a directory that already contains a file with this name.

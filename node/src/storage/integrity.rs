@@ -1,4 +1,4 @@
-//! Detects that a file of an open store was removed or truncated, and remembers any damage.
+//! Detects that a file of an open store was removed or truncated, and remembers any damage or failure.
 //!
 //! Writes to a removed or truncated file still succeed. Before acknowledging a write, the store
 //! therefore looks up each file by its path, and checks that the inode and length are as expected.
@@ -25,6 +25,8 @@ type Length = Arc<RwLock<u64>>;
 pub(crate) struct Integrity {
     /// A description of the first damage that was detected.
     damage: Arc<OnceLock<String>>,
+    /// The kind and the text of the first I/O error in either file.
+    failure: Arc<OnceLock<(io::ErrorKind, String)>>,
     tables: Length,
     log: Length,
     files: Vec<NamedFile>,
@@ -117,6 +119,16 @@ impl Integrity {
         }
     }
 
+    /// The first I/O error, if `error` says only that an earlier operation has failed.
+    pub(crate) fn cause_of(&self, error: &Error) -> Option<Error> {
+        match (error, self.failure.get()) {
+            (Error::Stopped, Some((kind, text))) => {
+                Some(io::Error::new(*kind, text.clone()).into())
+            }
+            _ => None,
+        }
+    }
+
     /// Waits until [`Integrity::check`] fails.
     pub(crate) async fn failure(&self) -> Error {
         loop {
@@ -155,6 +167,14 @@ struct WatchedDisk {
 }
 
 impl WatchedDisk {
+    /// Remembers an I/O error, unless there was an earlier one.
+    fn note(&self, error: &BackendError) {
+        if let BackendError::Io(error) = error {
+            let failure = &self.integrity.failure;
+            failure.get_or_init(|| (error.kind(), error.to_string()));
+        }
+    }
+
     /// Runs an operation that resizes the file. First checks whether another program has truncated
     /// the file, because resizing would erase the evidence.
     fn resize(
@@ -173,24 +193,28 @@ impl WatchedDisk {
 
 impl Disk for WatchedDisk {
     fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
-        (self.disk.read(offset, out)).map_err(|error| match error {
-            BackendError::Io(cause) if cause.kind() == io::ErrorKind::UnexpectedEof => {
-                self.integrity.report_truncation(self.name).into()
-            }
-            other => other,
-        })
+        let read = self.disk.read(offset, out);
+        read.inspect_err(|it| self.note(it))
+            .map_err(|error| match error {
+                BackendError::Io(cause) if cause.kind() == io::ErrorKind::UnexpectedEof => {
+                    self.integrity.report_truncation(self.name).into()
+                }
+                other => other,
+            })
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         let length = *self.length.read().unwrap_or_else(PoisonError::into_inner);
-        match offset + data.len() as u64 {
+        let written = match offset + data.len() as u64 {
             end if end < length => self.disk.write(offset, data),
             end => self.resize(end, || self.disk.write(offset, data)),
-        }
+        };
+        written.inspect_err(|it| self.note(it))
     }
 
     fn set_len(&self, len: u64) -> Result<(), BackendError> {
-        self.resize(len, || self.disk.set_len(len))
+        let resized = self.resize(len, || self.disk.set_len(len));
+        resized.inspect_err(|it| self.note(it))
     }
 
     fn len(&self) -> Result<u64, BackendError> {
@@ -198,7 +222,7 @@ impl Disk for WatchedDisk {
     }
 
     fn sync_data(&self) -> Result<(), BackendError> {
-        self.disk.sync_data()
+        self.disk.sync_data().inspect_err(|it| self.note(it))
     }
 
     fn close(&self) -> Result<(), BackendError> {
