@@ -5,8 +5,9 @@
 
 Reads the cluster's name and addresses from quorate-data/cluster.toml, or from the file in QUORATE_CONFIG.
 If that file has a [tls] table, uses the certificate of the client in QUORATE_IDENTITY, or else of the file's `identity`.
+It then sends nothing to a node whose key is in revoked.txt.
 """
-import os, socket, ssl, struct, sys, time, tomllib, urllib.parse
+import hashlib, os, re, socket, ssl, struct, sys, time, tomllib, urllib.parse
 
 DENIAL = 2**64 - 1  # the number of a response that denies a request
 DENIED = "access denied: "
@@ -26,10 +27,51 @@ def data(value):  # bytes and strings: the length, then the contents
     return varint(len(value)) + value
 
 
-def tls_context(config_file: str, table: dict[str, str]) -> ssl.SSLContext:
+class Context(ssl.SSLContext):
+    """TLS settings, with the path of the revocation list."""
+
+    revoked: str
+
+
+def revoked_keys(path: str) -> set[str]:
+    try:
+        with open(path, "rb") as file:  # without its zeros and its byte order mark, UTF-16 is ASCII too
+            lines = file.read().replace(b"\0", b"").decode("ascii", "ignore").split("\n")
+    except FileNotFoundError:
+        return set()
+    except OSError as error:
+        raise SystemExit(f"cannot read {path}: {error.strerror}")
+    keys = [line.partition("#")[0].strip().lower() for line in lines]
+    for number, key in enumerate(keys, 1):
+        if key and not re.fullmatch("[0-9a-f]{64}", key):
+            raise SystemExit(f"{path}: line {number} is not the SHA-256 hash of a public key")
+    return set(keys)
+
+
+def der_span(der: bytes, at: int) -> tuple[int, int]:
+    """Where the contents of the DER element at an offset begin and end."""
+    length, begin = der[at + 1], at + 2
+    if length >= 0x80:  # the other bits count the bytes of the length
+        begin += length - 0x80
+        length = int.from_bytes(der[at + 2:begin])
+    return begin, begin + length
+
+
+def key_hash(certificate: bytes) -> str:
+    """The SHA-256 hash of the public key, which is the seventh field of an X.509 v3 certificate's signed part."""
+    signed_part, _ = der_span(certificate, 0)
+    at, _ = der_span(certificate, signed_part)
+    for _ in range(6):
+        _, at = der_span(certificate, at)
+    _, end = der_span(certificate, at)
+    return hashlib.sha256(certificate[at:end]).hexdigest()
+
+
+def tls_context(config_file: str, table: dict[str, str]) -> Context:
     directory = os.path.join(os.path.dirname(config_file), table.get("directory", "tls"))
     stem = os.path.join(directory, "client-" + os.environ.get("QUORATE_IDENTITY", table.get("identity", "admin")))
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context = Context(ssl.PROTOCOL_TLS_CLIENT)
+    context.revoked = os.path.join(directory, "revoked.txt")
     context.minimum_version = ssl.TLSVersion.TLSv1_3
     context.check_hostname = False  # `secure` checks the node's URI instead
     authorities = os.path.join(directory, "ca.pem")
@@ -86,6 +128,9 @@ class Node:
             raise Denied(why.removeprefix(DENIED)) if why.startswith(DENIED) else ConnectionError(why)
 
     def send(self, frame):
+        if isinstance(self.stream, ssl.SSLSocket):  # the list may change while the connection is open
+            if key_hash(self.stream.getpeercert(binary_form=True)) in revoked_keys(self.stream.context.revoked):
+                raise Denied("the node's certificate was revoked")
         self.stream.sendall(struct.pack("<I", len(frame)) + frame)
 
     def receive(self):

@@ -7,12 +7,7 @@ use std::path::Path;
 use super::files::key_hash;
 use super::pem::read_certificates;
 use super::{Error, certificate};
-use crate::environment::secret;
 use crate::small_file::{self, PRIVATE, PUBLIC};
-
-/// The prefix of the comment line that holds a revocation list's random id. Only nodes of release
-/// 0.2.0 use the id. They readmit the keys that a list lacks, unless the list has a new id.
-const ID_PREFIX: &str = "# list ";
 
 /// The SHA-256 hashes of public keys, in lower-case hexadecimal.
 pub(super) type Keys = BTreeSet<String>;
@@ -67,7 +62,7 @@ pub fn is_revoked(certificate: &Path, list: &Path) -> Result<bool, Error> {
 }
 
 /// Adds the public key in the file `certificate` to a revocation list, which is created if it is
-/// missing. Within seconds, each node that reads this list refuses every certificate for that key,
+/// missing. Within seconds, each node and client that reads this list refuses every certificate for that key,
 /// from any authority. Nodes and clients on other machines need a copy of the list.
 ///
 /// # Errors
@@ -107,15 +102,6 @@ fn append(list: &Path, line: &str) -> io::Result<()> {
     if bytes.last().is_some_and(|last| *last != b'\n') {
         bytes.push(b'\n');
     }
-    if !String::from_utf8_lossy(&bytes).lines().any(is_id) {
-        let id = u128::from_le_bytes(secret());
-        bytes.extend(format!("{ID_PREFIX}{id:032x}\n").as_bytes());
-    }
     bytes.extend(line.as_bytes());
     small_file::replace(list, &bytes, PUBLIC)
-}
-
-fn is_id(line: &str) -> bool {
-    let digits = line.trim().strip_prefix(ID_PREFIX).unwrap_or_default();
-    digits.len() == 32 && digits.bytes().all(|byte| byte.is_ascii_hexdigit())
 }

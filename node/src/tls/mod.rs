@@ -41,6 +41,8 @@ pub use principal::{ClientRole, Principal};
 pub use certificate::format_time;
 #[doc(hidden)]
 pub use pem::{Pem, read_key};
+#[doc(hidden)]
+pub use roots::check_root;
 
 use credentials::Credentials;
 use list::Keys;
@@ -104,16 +106,12 @@ impl Tls {
         node: ProcessId,
         mode: Mode,
     ) -> Result<Self, Error> {
-        let tls = Self::load(files, cluster, Some(node), mode)?;
-        tls.watch().map_err(|error| {
-            let why = format_args!("cannot start the thread that watches it ({error})");
-            Error::new(&tls.0.files.revoked, why)
-        })?;
-        Ok(tls)
+        Self::load(files, cluster, Some(node), mode)
     }
 
     /// Loads the TLS files for a client of `cluster`. The client's certificate is not verified
-    /// until it connects to a node.
+    /// until it connects to a node. Like a [node](Self::for_node), the client follows its
+    /// revocation list, and closes its connections to revoked nodes.
     ///
     /// # Errors
     ///
@@ -140,7 +138,7 @@ impl Tls {
             })?;
         }
         let credentials = Credentials::load(&files, cluster, node, revoked)?;
-        Ok(Self(Arc::new(Shared {
+        let tls = Self(Arc::new(Shared {
             files,
             cluster: cluster.to_owned(),
             node,
@@ -153,7 +151,12 @@ impl Tls {
                 has_changed: false,
             }),
             copied: Mutex::default(),
-        })))
+        }));
+        tls.watch().map_err(|error| {
+            let why = format_args!("cannot start the thread that watches it ({error})");
+            Error::new(&tls.0.files.revoked, why)
+        })?;
+        Ok(tls)
     }
 
     /// The time at which the certificate, one of its intermediate authorities or its root expires.

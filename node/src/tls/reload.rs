@@ -15,7 +15,7 @@ use super::{Error, Shared, Tls};
 use crate::alert::alert;
 use crate::locks::lock;
 
-/// How often a node reads its revocation list, and retries what has failed.
+/// How often the revocation list is read, and what has failed is retried.
 const INTERVAL: Duration = Duration::from_secs(1);
 
 /// The revocation list, as it was last read.
@@ -29,7 +29,7 @@ impl Tls {
     /// Reads all files again. Connections stay open, except those with a certificate that would now
     /// be refused. A revoked key stays revoked, even if the list no longer has it.
     ///
-    /// A node also reloads by itself, within seconds of a change to its revocation list.
+    /// This also happens by itself, within seconds of a change to the revocation list.
     ///
     /// # Errors
     ///
@@ -62,10 +62,15 @@ impl Tls {
     /// Starts the threads that follow the revocation list until all clones are dropped. The copy
     /// has its own thread, so that a slow data disk delays no revocation.
     pub(super) fn watch(&self) -> io::Result<()> {
-        let writer = self.repeat("revocation copy", Shared::update_copy)?;
+        let mut writer = None;
+        if self.0.files.last_revoked.is_some() {
+            writer = Some(self.repeat("revocation copy", Shared::update_copy)?);
+        }
         self.repeat("revocation list", move |shared| {
             let problems = shared.follow_list();
-            writer.unpark();
+            if let Some(writer) = &writer {
+                writer.unpark();
+            }
             problems
         })?;
         Ok(())
@@ -105,8 +110,9 @@ impl Shared {
         if let Err(error) = read {
             problems.push(format!("some revocations may not apply: {error}"));
         } else if unlisted > 0 {
+            let owner = self.node.map_or("a node's", |_| "this node's");
             problems.push(format!(
-                "{} lacks {unlisted} of the keys that stay revoked: append this node's \
+                "{} lacks {unlisted} of the keys that stay revoked: append {owner} \
                  last-revoked.txt to it, because clients and new nodes have only the list",
                 self.files.revoked.display()
             ));

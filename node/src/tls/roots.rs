@@ -136,3 +136,13 @@ impl Roots {
         roots.max_by_key(|Root { validity, .. }| (validity.not_before <= now, validity.not_after))
     }
 }
+
+/// Checks that nodes now accept the certificates of this root.
+///
+/// # Errors
+///
+/// If they do not. The text completes the sentence "The certificate …".
+pub fn check_root(root: &CertificateDer) -> Result<(), String> {
+    let root = Root::parse(root).map_err(|why| format!("has a root in ca.pem that {why}"))?;
+    root.check(SystemTime::now())
+}

@@ -2,10 +2,12 @@
 
 use std::fs::{self, File};
 use std::path::PathBuf;
+use std::process::Command;
 
 use quorate::protocol::ProcessId;
+use quorate_node::tls::{Files, Tls, revoke};
 use quorate_node::transport::Speaker;
-use quorate_test_support::{Cluster, Running, eventually, fails, serve};
+use quorate_test_support::{Cluster, PATIENCE, Running, eventually, fails, serve, status_and_text};
 use rustix::process::Signal;
 
 use super::lifecycle::{assert_all_written, reload};
@@ -267,20 +269,62 @@ fn revoke_says_that_other_machines_need_the_list() {
     assert!(output.contains("Other machines need this file"), "{output}");
 }
 
-/// Nodes of 8390e480 readmit the keys that a list lacks, unless it has a new id.
-#[test]
-fn revoke_gives_a_missing_or_emptied_list_a_new_id_and_keeps_an_existing_one() {
-    let cluster = with_clients(&["alice"]);
-    let ids_after_revoking = |stem| {
-        cluster.revoke(stem);
-        let text = fs::read_to_string(list(&cluster)).unwrap();
-        let ids = text.lines().filter_map(|it| it.strip_prefix("# list "));
-        Vec::from_iter(ids.map(str::to_owned))
+#[tokio::test]
+async fn a_running_client_notices_that_its_own_list_revokes_a_node() {
+    let cluster = with_clients(&[]);
+    let _node = cluster.start(0);
+    let own = directory_of_client(&cluster);
+    let tls = Tls::for_client(Files::of_client(&own, "admin"), &cluster.name()).unwrap();
+    let client = cluster.client_with(Some(tls));
+    client.get("key".into()).await.unwrap();
+    revoke(&cluster.tls_file("node-0.pem"), &own.join("revoked.txt")).unwrap();
+    let is_refused = async || {
+        let got = client.get("key".into()).await;
+        got.is_err_and(|error| error.why().contains("was revoked"))
     };
-    let first = ids_after_revoking("client-alice");
-    assert!(matches!(&first[..], [id] if id.len() == 32), "{first:?}");
-    assert_eq!(ids_after_revoking("client-admin"), first);
-    fs::write(list(&cluster), "").unwrap();
-    let second = ids_after_revoking("client-alice");
-    assert!(second.len() == 1 && second != first, "{second:?}");
+    let refused = tokio::time::timeout(PATIENCE / 4, async { while !is_refused().await {} });
+    refused.await.expect("the client still uses the node");
+}
+
+/// Copies the files of the client `admin` to a directory that no node reads.
+fn directory_of_client(cluster: &Cluster) -> PathBuf {
+    let own = cluster.path("tls");
+    fs::create_dir(&own).unwrap();
+    for name in ["ca.pem", "client-admin.pem", "client-admin.key"] {
+        fs::copy(cluster.tls_file(name), own.join(name)).unwrap();
+    }
+    own
+}
+
+#[test]
+#[ignore = "needs Python: .ci/run runs it"]
+fn the_python_client_sends_nothing_to_a_node_that_its_own_list_revokes() {
+    let cluster = with_clients(&[]);
+    let _node = cluster.start(0);
+    let list = directory_of_client(&cluster).join("revoked.txt");
+    fs::copy(cluster.file(), cluster.path("cluster.toml")).unwrap();
+    let put = |value| {
+        let mut command = Command::new("python3");
+        command.arg(concat!(
+            env!("CARGO_MANIFEST_DIR"),
+            "/../../examples/client.py"
+        ));
+        command.env("QUORATE_CONFIG", cluster.path("cluster.toml"));
+        status_and_text(command.args(["put", "key", value]))
+    };
+    revoke(&cluster.tls_file("client-admin.pem"), &list).unwrap();
+    assert_eq!(put("before"), (0, String::new()));
+    revoke(&cluster.tls_file("node-0.pem"), &list).unwrap();
+    let clean = fs::read_to_string(&list).unwrap();
+    let edited = format!("\u{feff}{}", clean.to_uppercase().replace('\n', "\r\n"));
+    let utf16 = Vec::from_iter(edited.encode_utf16().flat_map(u16::to_le_bytes));
+    for bytes in [clean.as_bytes(), edited.as_bytes(), &utf16] {
+        fs::write(&list, bytes).unwrap();
+        let (status, text) = put("secret");
+        assert!(status == DENIED && text.contains("was revoked"), "{text}");
+    }
+    fs::write(&list, &clean[1..]).unwrap();
+    let (status, text) = put("secret");
+    assert!(status == 1 && text.contains("line 1 is not"), "{text}");
+    assert_eq!(cluster.does("get key"), "before\n");
 }

@@ -4,7 +4,7 @@ use std::fs;
 use std::time::{Duration, SystemTime};
 
 use quorate_node::transport::Speaker;
-use quorate_test_support::{Cluster, Text, fails};
+use quorate_test_support::{Cluster, Text, fails, quorate};
 use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair, KeyUsagePurpose,
 };
@@ -144,4 +144,39 @@ async fn a_connection_ends_when_its_root_expires() {
         }
     }
     panic!("no root was accepted");
+}
+
+#[test]
+fn no_certificate_is_issued_under_a_root_that_no_node_accepts() {
+    let cluster = Cluster::made(&["--tls", "--nodes", "1"]);
+    let key = fs::read_to_string(cluster.tls_file("ca.key")).unwrap();
+    let key = KeyPair::from_pem(&key).unwrap();
+    let id = key.public_key_raw().iter().rev().take(8);
+    let id = String::from_iter(id.map(|byte| format!("{byte:02x}")));
+    let add_root = |not_before: SystemTime, not_after: SystemTime| {
+        trust_edited(&cluster, &key, |it| {
+            let name = format!("Quorate authority {id}");
+            it.distinguished_name.push(DnType::CommonName, name);
+            (it.not_before, it.not_after) = (not_before.into(), not_after.into());
+        })
+    };
+    let (now, earlier) = (SystemTime::now(), fs::read(cluster.tls_file("node-0.pem")));
+    for (begin, cause) in [
+        (now + DAY, "is not valid before"),
+        (now - 2 * DAY, "expired on"),
+    ] {
+        fs::write(cluster.tls_file("ca.pem"), "").unwrap();
+        // Another authority's root does not help.
+        trust(&cluster, &KeyPair::generate().unwrap(), now + DAY);
+        add_root(begin, begin + DAY);
+        for line in ["certificate node 0", "certificate client new --role read"] {
+            let mut command = quorate(line.split(' '));
+            command.arg("--config").arg(cluster.file());
+            fails(command, cause);
+        }
+    }
+    assert_eq!(fs::read(cluster.tls_file("node-0.pem")).ok(), earlier.ok());
+    assert!(!cluster.tls_file("client-new.key").exists());
+    add_root(now - DAY, now + DAY);
+    cluster.does("certificate client new --role read");
 }

@@ -65,13 +65,7 @@ impl<'a> Authority<'a> {
             );
         }
         let key = private_key::read(&key_file)?;
-        if !any_certificate_contains(&trusted, authority_name(&key).as_bytes())? {
-            bail!(
-                "{} has no authority that `quorate` created with {KEY}: use your own authority's \
-                 tools to issue its certificates",
-                trusted.display()
-            );
-        }
+        check_own_root(&trusted, &key)?;
         Ok(Self {
             directory,
             cluster,
@@ -163,6 +157,29 @@ impl<'a> Authority<'a> {
     }
 }
 
+/// Fails unless `trusted` has a root for this key that nodes accept now. It has several if the root
+/// was renewed.
+fn check_own_root(trusted: &Path, key: &KeyPair) -> Result<()> {
+    let name = authority_name(key);
+    let mut defect = None;
+    for root in Pem::read(trusted)?.certificates {
+        if contains(&root, name.as_bytes()) {
+            match tls::check_root(&root) {
+                Ok(()) => return Ok(()),
+                Err(why) => defect = Some(why),
+            }
+        }
+    }
+    match defect {
+        Some(why) => bail!("no node would accept a new certificate, because it {why}"),
+        None => bail!(
+            "{} has no authority that `quorate` created with {KEY}: use your own authority's tools \
+             to issue its certificates",
+            trusted.display()
+        ),
+    }
+}
+
 /// The contents of `ca.pem`, with its comments, in a form to which a root can be appended.
 fn earlier_roots(file: &Path) -> Result<Vec<u8>> {
     if !file.exists() {
@@ -251,7 +268,11 @@ fn new_key() -> Result<KeyPair> {
 
 fn any_certificate_contains(file: &Path, part: &[u8]) -> Result<bool> {
     let mut certificates = Pem::read(file)?.certificates.into_iter();
-    Ok(certificates.any(|it| it.windows(part.len()).any(|it| it == part)))
+    Ok(certificates.any(|it| contains(&it, part)))
+}
+
+fn contains(certificate: &[u8], part: &[u8]) -> bool {
+    certificate.windows(part.len()).any(|it| it == part)
 }
 
 /// Replaces a file atomically, because a node may reload it at any time.

@@ -137,8 +137,8 @@ pub(crate) fn run(command: &Command) -> Result<Exit> {
                 ));
             }
             let text = format!(
-                "revoked: nodes that read {list} refuse the key within seconds. Other machines \
-                 need this file: copy it to every node and client"
+                "revoked: nodes and clients that read {list} refuse the key within seconds. Other \
+                 machines need this file: copy it to every node and client"
             );
             options.format.print(text, json!({"list": list}))?;
         }
