@@ -35,6 +35,7 @@ pub async fn is_served() -> Result<(), String> {
         ("de798319", true),
         ("5142b860", true),
         ("8390e480", true),
+        ("d6c4e122", true),
     ] {
         let directory = tempfile::tempdir().map_err(|error| error.to_string())?;
         let archive = format!("{fixtures}/{release}.tar.gz");

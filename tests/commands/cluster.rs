@@ -529,8 +529,10 @@ fn a_directory_in_which_another_command_makes_a_cluster_is_left_alone() {
     let cluster = Cluster::new();
     fs::create_dir(cluster.data()).unwrap();
     let mark = fs::File::create(cluster.data().join("cluster.toml.unfinished")).unwrap();
-    let node = cluster.data().join("node-0");
-    fs::create_dir(&node).unwrap();
+    let name = "unfinished-0123456789abcdef";
+    std::io::Write::write_all(&mut &mark, name.as_bytes()).unwrap();
+    let node = cluster.data().join(name).join("node-0");
+    fs::create_dir_all(&node).unwrap();
     mark.lock().unwrap();
     fails(
         cluster.command(),
@@ -652,11 +654,12 @@ fn a_cluster_does_not_start_a_node_whose_data_is_gone_as_a_new_one() {
 #[test]
 fn a_cluster_that_was_not_finished_being_made_is_made_anew() {
     let cluster = Cluster::new();
-    let half = cluster.data().join("node-4");
+    let name = "unfinished-0123456789abcdef";
+    let half = cluster.data().join(name).join("node-4");
     fs::create_dir_all(&half).unwrap();
     fs::write(half.join("quorate.redb.unfinished"), "half").unwrap();
     let mark = cluster.data().join("cluster.toml.unfinished");
-    fs::write(&mark, "").unwrap();
+    fs::write(&mark, name).unwrap();
     cluster.run().stop();
     assert!(!half.exists() && !mark.exists());
     // Without the mark its nodes may have run.

@@ -22,7 +22,7 @@ use toml::{Table, Value};
 use crate::upgrade::{convert, old_program};
 
 /// Each released commit, with the version of its records and its latest store format.
-const RELEASES: [(&str, u8, u8); 12] = [
+const RELEASES: [(&str, u8, u8); 13] = [
     ("a58f207", 1, 2),
     ("9b648b5", 3, 2),
     ("20210d0", 3, 3),
@@ -35,6 +35,7 @@ const RELEASES: [(&str, u8, u8); 12] = [
     ("de798319", 3, 4),
     ("5142b860", 3, 4),
     ("8390e480", 3, 4),
+    ("d6c4e122", 3, 4),
 ];
 
 /// The first store format that has a roster.

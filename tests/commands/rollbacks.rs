@@ -6,7 +6,9 @@ use std::path::{Path, PathBuf};
 use quorate_test_support::{Cluster, Running, Text, eventually, fails, quorate, serve, succeeds};
 use rustix::process::Signal;
 
+use crate::applications::unpack;
 use crate::recover::recover;
+use crate::survivors::{backup, refusal, with_stale_node};
 use crate::transfer::NEVER;
 
 const ONLY_COPY: &str = "This store may hold the only copy of acknowledged writes";
@@ -162,4 +164,91 @@ fn a_file_contradicted_that_names_no_cause_still_keeps_the_node_from_starting() 
     let cluster = Cluster::made(&["--protocol", "multi-paxos", "--nodes", "1"]);
     fs::write(cluster.node(0).join("contradicted"), "").unwrap();
     fails(cluster.serve(0), ONLY_COPY);
+}
+
+#[test]
+#[ignore = "slow: .ci/run runs it"]
+fn a_node_stops_before_a_snapshot_of_another_history_replaces_its_data() {
+    for protocol in ["raft", "multi-paxos"] {
+        let cluster = with_one_key(protocol);
+        let (healthy, copy) = led_since_before_the_copy(&cluster);
+        let original = start_patient(&cluster, 1);
+        for _ in 0..2 {
+            succeeds(&mut cluster.client("put first history"));
+        }
+        healthy.child.signal(Signal::STOP);
+        drop(original);
+        roll_back(&cluster, &copy);
+        cluster.edit("snapshot-bytes = 67108864", "snapshot-bytes = 2000");
+        let mut others = [cluster.start(1), cluster.start(2)];
+        for value in ["1", "2", "3", &"x".repeat(4000)] {
+            succeeds(&mut cluster.client(&format!("put second {value}")));
+        }
+        for other in &mut others {
+            other.says("a snapshot has replaced the log");
+        }
+        // A restart drops the entries that the leader has kept or queued for node 0.
+        others.iter_mut().for_each(Running::kill);
+        let _others = [cluster.start(1), cluster.start(2)];
+        succeeds(&mut cluster.client("get second"));
+        healthy.child.signal(Signal::CONT);
+        stays_stopped(&cluster, 0, healthy).assert_contains(ONLY_COPY);
+        succeeds(&mut backup(&cluster, 0)).assert_contains("keys: 2");
+    }
+}
+
+#[test]
+fn a_store_that_is_known_to_lack_writes_is_used_only_on_request() {
+    let cluster = Cluster::made(&["--nodes", "1"]);
+    let other_store =
+        "node 1 runs in a cluster of the same name, in which node 0 has a different store\n";
+    for (line, cause) in [
+        ("lost entry 7\n", "is an older copy"),
+        (other_store, "has a different store"),
+    ] {
+        fs::write(cluster.node(0).join("contradicted"), line).unwrap();
+        let new = cluster.path("new");
+        let commands = || [backup(&cluster, 0), recover(&cluster.node(0), &new)];
+        for command in commands() {
+            refusal(command).assert_contains_all(&[cause, "--accept-lost-writes"]);
+        }
+        for mut command in commands() {
+            succeeds(command.arg("--accept-lost-writes"));
+        }
+        fs::remove_file(cluster.path("backup")).unwrap();
+        fs::remove_dir_all(new).unwrap();
+    }
+}
+
+#[test]
+fn a_store_whose_alarm_cannot_be_read_counts_as_the_only_copy() {
+    let cluster = with_stale_node();
+    fs::write(cluster.node(2).join("contradicted"), "").unwrap();
+    fails(
+        backup(&cluster, 0),
+        "node 2 may have writes that node 0 lacks",
+    );
+    succeeds(&mut backup(&cluster, 2));
+}
+
+/// In each of the fixture's clusters, a node of d6c4e122 has stopped at an alarm: node 0 in
+/// `only-copy`, and node 1 in `older-copy`.
+#[test]
+fn the_contradicted_stores_of_d6c4e122_stay_stopped_and_open_whole() {
+    let fixture = unpack("contradicted-d6c4e122");
+    for protocol in ["raft", "multi-paxos"] {
+        for (name, node, cause) in [("only-copy", 0, ONLY_COPY), ("older-copy", 1, OLDER_COPY)] {
+            let data = fixture.path().join(protocol).join(name);
+            let directory = data.join(format!("node-{node}"));
+            fails(serve(&data.join("cluster.toml"), node, &directory), cause);
+            let mut command = quorate(["backup", "--from"]);
+            command.arg(directory).arg("--to").arg(data.join("backup"));
+            if cause == ONLY_COPY {
+                succeeds(&mut command).assert_contains("keys: 2;");
+            } else {
+                assert_eq!(command.output().unwrap().status.code(), Some(1));
+                succeeds(command.arg("--accept-lost-writes")).assert_contains("keys: 1;");
+            }
+        }
+    }
 }

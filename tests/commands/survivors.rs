@@ -27,7 +27,7 @@ pub fn refusal(mut command: Command) -> String {
 }
 
 /// Only the stale node 2, and node 0 with a later write, have directories.
-fn with_stale_node() -> Cluster {
+pub fn with_stale_node() -> Cluster {
     let old = Cluster::made(&[]);
     for (voter, line) in [(2, "put early 1"), (1, "put late 2")] {
         let _nodes = [old.start(0), old.start(voter)];

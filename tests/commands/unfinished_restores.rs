@@ -119,19 +119,79 @@ fn an_authority_that_was_moved_beside_a_mark_is_not_deleted() {
 }
 
 #[test]
-fn a_restore_that_has_lacked_only_its_last_rename_can_be_repeated() {
+fn a_restore_that_has_read_half_a_backup_keeps_its_mark_until_it_succeeds() {
+    let old = with_backup();
+    let whole = fs::read(old.path("backup")).unwrap();
+    let cases = [
+        ("piped", whole.len() / 2),
+        ("piped-nothing", 0),
+        ("file", 20),
+    ];
+    for (name, length) in cases {
+        fs::write(old.path("backup"), &whole[..length]).unwrap();
+        let new = old.path(name);
+        let mut command = restore(&old, &new, 0);
+        if name != "file" {
+            command = quorate(["restore", "--tls", "--from", "-", "--directory"]);
+            command.arg(&new);
+            command.stdin(File::open(old.path("backup")).unwrap());
+        }
+        refusal(command).assert_contains("cannot read");
+        assert!(new.with_added_extension("unfinished").exists(), "{name}");
+        assert_does_not_start(&new);
+        fs::write(old.path("backup"), &whole).unwrap();
+        succeeds(&mut restore(&old, &new, 0));
+    }
+}
+
+#[test]
+fn files_that_look_like_those_of_an_earlier_attempt_are_not_deleted() {
+    let old = with_backup();
+    let [absent, empty] = ["absent", "empty"].map(|name| old.path(name));
+    fs::create_dir(&empty).unwrap();
+    let sibling = absent.with_added_extension("unfinished");
+    for (target, marked) in [(&absent, &sibling), (&empty, &empty)] {
+        refusal(restore(&old, target, TOO_MUCH));
+        let moved = marked.join("node-0");
+        fs::create_dir(&moved).unwrap();
+        fs::copy(old.node(0).join("quorate.redb"), moved.join("quorate.redb")).unwrap();
+        refusal(restore(&old, target, 0)).assert_contains_all(&["not empty", "node-0"]);
+        assert!(moved.join("quorate.redb").exists());
+        fs::remove_dir_all(moved).unwrap();
+        succeeds(&mut restore(&old, target, 0));
+    }
+}
+
+#[test]
+fn a_mark_cannot_name_a_directory_elsewhere() {
+    let old = with_backup();
+    let target = old.path("target");
+    fs::create_dir(&target).unwrap();
+    fs::write(target.join("restore.unfinished"), "../data").unwrap();
+    succeeds(&mut restore(&old, &target, 0));
+    assert!(old.file().exists());
+}
+
+#[test]
+fn a_restore_that_was_interrupted_between_its_last_renames_is_finished_by_the_next() {
     let old = with_backup();
     let target = old.path("target");
     succeeds(&mut restore(&old, &target, 0));
-    let file = target.join("cluster.toml");
-    fs::rename(&file, target.join("restore.unfinished")).unwrap();
-    refusal(restore(&old, &target, TOO_MUCH)).assert_contains("repeat this command");
-    // The failed attempt has removed its certificates, so these are somebody else's.
-    fs::create_dir(target.join("tls")).unwrap();
-    fails(restore(&old, &target, 0), "the directory is not empty");
-    fs::remove_dir(target.join("tls")).unwrap();
-    succeeds(&mut restore(&old, &target, 0));
-    assert!(file.exists());
+    let settings = fs::read(target.join("cluster.toml")).unwrap();
+    let name = "unfinished-0123456789abcdef";
+    fs::write(target.join("restore.unfinished"), name).unwrap();
+    fs::create_dir(target.join(name)).unwrap();
+    for entry in ["cluster.toml", "tls", "node-2"] {
+        fs::rename(target.join(entry), target.join(name).join(entry)).unwrap();
+    }
+    assert_does_not_start(&target);
+    fails(
+        restore(&old, &target, 0),
+        "the cluster of an earlier attempt",
+    );
+    assert_eq!(fs::read(target.join("cluster.toml")).unwrap(), settings);
+    assert!(!target.join(name).exists());
+    Running::start_until(start(&target), "3 nodes serve").stop();
 }
 
 #[test]

@@ -67,20 +67,21 @@ fn a_running_node_and_a_directory_without_a_store_are_not_converted() {
 
 #[test]
 #[ignore = "builds the released program from git history: .ci/nightly runs it"]
-fn a_rolling_upgrade_and_downgrade_of_8390e480_lose_no_write_with_either_protocol() {
-    upgrade_and_downgrade("8390e480", "raft", false);
-    upgrade_and_downgrade("8390e480", "raft", true);
-    upgrade_and_downgrade("8390e480", "multi-paxos", false);
+fn a_rolling_upgrade_and_downgrade_of_d6c4e122_lose_no_write_with_either_protocol() {
+    upgrade_and_downgrade("d6c4e122", "raft", false);
+    upgrade_and_downgrade("d6c4e122", "raft", true);
+    upgrade_and_downgrade("d6c4e122", "multi-paxos", false);
 }
 
 #[test]
 #[ignore = "builds the released programs from git history: .ci/nightly runs it"]
 fn an_older_cluster_is_refused_with_the_step_by_which_it_upgrades() {
-    // The first sends no greeting, the second offers no level, and the third offers a low one.
+    // The first sends no greeting, the second offers no level, and the others offer a low one.
     let cases = [
         ("9b648b5", "raft"),
         ("eb2cc6d9", "multi-paxos"),
         ("753c2fcc", "raft"),
+        ("8390e480", "multi-paxos"),
     ];
     for (release, protocol) in cases {
         let old = old_program(release);

@@ -32,9 +32,11 @@ pub struct Survivor {
     pub committed: Index,
     /// `false` if the log shows that the node is a learner, or was removed.
     pub is_voter: bool,
-    /// Whether the node has stopped because a leader contradicted its committed entries. Its log
-    /// then has writes that no log of a later term or ballot has.
+    /// Whether the node has stopped, or may have stopped, because a leader contradicted its
+    /// committed entries. Its log then has writes that no log of a later term or ballot has.
     pub is_only_copy: bool,
+    /// Why the node must not run on its store again, if the directory records that.
+    pub contradiction: Option<Contradiction>,
     /// The keys and values that result from applying the whole log.
     pub backup: Backup,
 }
@@ -69,8 +71,11 @@ impl Survivor {
             true => Self::of_multi_paxos(store, node, identity.cluster)?,
             false => Self::of_raft(store, node, identity.cluster)?,
         };
-        let contradiction = Contradiction::recorded_in(directory);
-        survivor.is_only_copy = matches!(contradiction, Some(Contradiction::OnlyCopy(_)));
+        survivor.contradiction = Contradiction::recorded_in(directory);
+        survivor.is_only_copy = matches!(
+            survivor.contradiction,
+            Some(Contradiction::OnlyCopy(_) | Contradiction::Unknown)
+        );
         Ok(survivor)
     }
 
@@ -91,6 +96,7 @@ impl Survivor {
             last,
             committed,
             is_only_copy: false,
+            contradiction: None,
             backup: Backup::of(cluster, &state.applied.machine, state.commit),
         })
     }
@@ -111,6 +117,7 @@ impl Survivor {
             last: Position { term, index },
             committed,
             is_only_copy: false,
+            contradiction: None,
             backup: Backup::of(cluster, &state.applied.machine, state.commit),
         })
     }

@@ -84,7 +84,7 @@ fn upgrade_and_downgrade<P: Log>(commit: &str) {
 
 #[test]
 #[ignore = "builds the released program from git history: .ci/nightly runs it"]
-fn a_deployment_of_8390e480_is_upgraded_and_downgraded_one_node_at_a_time() {
-    upgrade_and_downgrade::<Raft<Tickets>>("8390e480");
-    upgrade_and_downgrade::<MultiPaxos<Tickets>>("8390e480");
+fn a_deployment_of_d6c4e122_is_upgraded_and_downgraded_one_node_at_a_time() {
+    upgrade_and_downgrade::<Raft<Tickets>>("d6c4e122");
+    upgrade_and_downgrade::<MultiPaxos<Tickets>>("d6c4e122");
 }

@@ -15,7 +15,7 @@ fn directory() -> TempDir {
 }
 
 /// Each fixture has the directories `raft` and `multi-paxos`.
-fn unpack(fixture: &str) -> TempDir {
+pub fn unpack(fixture: &str) -> TempDir {
     let fixtures = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/fixtures");
     let (archive, directory) = (format!("{fixtures}/{fixture}.tar.gz"), directory());
     succeeds(

@@ -134,11 +134,11 @@ async fn stored_layouts_refuse_another_machine_and_a_store_without_them_adopts_t
     }
 }
 
-/// That release's `trees LOG ADDRESS fill LOG` wrote the fixture.
+/// Each release's `trees LOG ADDRESS fill LOG` wrote its fixture.
 #[tokio::test]
-async fn a_store_of_8390e480_opens_whole_and_only_for_its_own_types() {
-    for log in LOGS {
-        let fixture = unpack("trees-8390e480");
+async fn a_store_of_a_release_opens_whole_and_only_for_its_own_types() {
+    for (fixture, log) in iproduct!(["trees-8390e480", "trees-d6c4e122"], LOGS) {
+        let fixture = unpack(fixture);
         let (directory, address) = (fixture.path().join(log), free_addresses(1).join(","));
         let other = match log {
             "raft" => Cluster::<Journal>::raft("trees", [&address]),
@@ -159,19 +159,20 @@ async fn a_store_of_8390e480_opens_whole_and_only_for_its_own_types() {
 
 #[tokio::test]
 #[ignore = "builds the released program from git history: .ci/nightly runs it"]
-async fn a_service_of_a4e64bba_with_a_deeply_nested_command_is_upgraded_one_node_at_a_time() {
+async fn an_older_service_stops_for_its_upgrade_and_keeps_its_deep_commands_and_its_clients() {
     // This is beyond today's limit.
     upgrade_trees("a4e64bba", "3200", false).await;
+    upgrade_trees("8390e480", "3000", false).await;
 }
 
 #[tokio::test]
 #[ignore = "builds the released program from git history: .ci/nightly runs it"]
-async fn a_service_of_8390e480_is_upgraded_and_downgraded_one_node_at_a_time() {
-    upgrade_trees("8390e480", "3000", true).await;
+async fn a_service_of_d6c4e122_is_upgraded_and_downgraded_one_node_at_a_time() {
+    upgrade_trees("d6c4e122", "3000", true).await;
 }
 
 /// The release commits a tree with this many branches before the upgrade.
-async fn upgrade_trees(commit: &str, branches: &str, downgrades: bool) {
+async fn upgrade_trees(commit: &str, branches: &str, is_rolling: bool) {
     let program = build_old(&[commit, "tests/commands/applications/trees.rs"]);
     for log in LOGS {
         let (addresses, directory) = (free_addresses(3).join(","), directory());
@@ -180,23 +181,30 @@ async fn upgrade_trees(commit: &str, branches: &str, downgrades: bool) {
         let plant_with_old_client = |branches| succeeds(&mut old(&["plant", branches]));
         succeeds(&mut old(&["create", data]));
         let serve = |node| Running::start_until(old(&["serve", data, node]), "serving");
-        let old_nodes = ["0", "1", "2"].map(serve);
+        let mut old_nodes = ["0", "1", "2"].map(serve);
         assert_eq!(plant_with_old_client(branches).trim(), "1");
         let cluster = trees::describe(log, &addresses).snapshot_bytes(1000);
         let (client, mut new_nodes, mut count) = (cluster.client().unwrap(), Vec::new(), 1);
-        for (node, mut old_node) in (0..).zip(old_nodes) {
-            old_node.kill();
-            count += 1;
-            assert_eq!(client.execute(&trees::Tree::Leaf).await, Ok(count));
+        if !is_rolling {
+            old_nodes.iter_mut().for_each(Running::kill);
+        }
+        for (node, old_node) in (0..).zip(&mut old_nodes) {
+            if is_rolling {
+                old_node.kill();
+                count += 1;
+                assert_eq!(client.execute(&trees::Tree::Leaf).await, Ok(count));
+            }
             new_nodes.push(cluster.start(ProcessId(node), data).await.unwrap());
-            count += 1;
-            assert_eq!(plant_with_old_client("0").trim(), count.to_string());
+            if is_rolling || node == 2 {
+                count += 1;
+                assert_eq!(plant_with_old_client("0").trim(), count.to_string());
+            }
         }
         // The nodes themselves refuse what an old client does not check.
         let (status, text) = status_and_text(&mut old(&["plant", "3200"]));
         assert!(status != 0 && text.contains("3072 levels"), "{text}");
         assert_eq!(client.query(&()).await, Ok(count));
-        if !downgrades {
+        if !is_rolling {
             continue;
         }
         let mut old_nodes = Vec::new();

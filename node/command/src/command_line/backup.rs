@@ -208,6 +208,15 @@ fn check_vacant(path: &Path) -> Result<()> {
     }
 }
 
+/// Fails if there is no such file. Reads nothing, because the file may be a pipe.
+pub(super) fn check_present(file: &Path) -> Result<()> {
+    if file != Path::new(STANDARD) {
+        let found = file.metadata();
+        found.with_context(|| format!("cannot read {}", file.display()))?;
+    }
+    Ok(())
+}
+
 pub(super) fn read(file: &Path) -> Result<Backup> {
     if file == Path::new(STANDARD) {
         return Backup::read(&mut io::stdin().lock()).context("cannot read standard input");

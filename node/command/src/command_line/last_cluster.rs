@@ -25,11 +25,6 @@ pub(crate) fn keep(directory: &Path, cluster: &Cluster) -> Result<()> {
     replaced.with_context(|| format!("cannot write {}", file.display()))
 }
 
-/// Whether a node has left its copy in this directory.
-pub(crate) fn is_in(directory: &Path) -> bool {
-    directory.join(FILE_NAME).exists()
-}
-
 /// The settings with which the node last ran. `None` if its release kept no copy.
 pub(crate) fn read(directory: &Path) -> Result<Option<Cluster>> {
     let file = directory.join(FILE_NAME);

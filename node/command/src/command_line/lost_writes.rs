@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use quorate_node::key_value::{MULTI_PAXOS, Survivor};
-use quorate_node::storage::{self, FILE_NAME, LOG_FILE_NAME, Store};
+use quorate_node::storage::{self, Contradiction, FILE_NAME, LOG_FILE_NAME, Store};
 use quorate_node::transport::Roster;
 
 use super::config::Cluster;
@@ -62,6 +62,7 @@ impl Stores {
     fn around(survivor: &Survivor, directory: &Path) -> Self {
         let (node, cluster) = (survivor.node.0, &survivor.backup.cluster);
         let mut found = Self::default();
+        found.later.extend(known_gap(survivor));
         let mut has_alternative = false;
         let mut equal_voter = None;
         let stores = stores_beside(directory).unwrap_or_else(|error| {
@@ -128,6 +129,24 @@ impl Stores {
         }
         found
     }
+}
+
+/// The reason to refuse a store whose own node has found that it lacks writes.
+fn known_gap(survivor: &Survivor) -> Option<String> {
+    let node = survivor.node.0;
+    let cause = match survivor.contradiction.as_ref()? {
+        Contradiction::OlderCopy(index) => format!(
+            "node {node}'s store is an older copy, which lacks entry {index} although the node has \
+             acknowledged it"
+        ),
+        Contradiction::OtherStore(conflict) => {
+            format!("node {node}'s store may have replaced a lost one, because {conflict}")
+        }
+        _ => return None,
+    };
+    Some(format!(
+        "{cause}: use another node's directory, or a backup of the running cluster"
+    ))
 }
 
 /// The other data directories beside this one. If it is a symbolic link, also those beside its target.

@@ -22,6 +22,7 @@ mod backup;
 mod bench;
 mod certificate;
 mod check;
+mod claim;
 mod cluster;
 mod config;
 mod convert;

@@ -6,8 +6,8 @@ use anyhow::{Result, bail};
 use quorate_node::key_value::{Backup, MULTI_PAXOS};
 use serde_json::json;
 
+use super::claim::Claim;
 use super::config::{Cluster, DEFAULT_FILE, Protocol};
-use super::creation::Claim;
 use super::output::{Exit, note, quoted};
 use super::{backup, creation, last_cluster, lost_writes, survivor};
 
@@ -91,8 +91,9 @@ impl Replacement {
 
 /// Makes a new cluster whose nodes hold a backup.
 pub(crate) fn restore(arguments: &Replacement, from: &Path) -> Result<Exit> {
-    let claim = Claim::new(&arguments.cluster.directory, from)?;
     let given = arguments.given_settings()?;
+    backup::check_present(from)?;
+    let claim = creation::claim(&arguments.cluster, from)?;
     let backup = backup::read(from)?;
     let found = [Ok(given.clone()), read_if_present(Path::new(DEFAULT_FILE))];
     let own = of_cluster(&backup.cluster, found);
@@ -112,8 +113,9 @@ pub(crate) fn recover(
     from: &Path,
     accepts_lost_writes: bool,
 ) -> Result<Exit> {
-    let claim = Claim::new(&arguments.cluster.directory, from)?;
     let given = arguments.given_settings()?;
+    survivor::check_present(from)?;
+    let claim = creation::claim(&arguments.cluster, from)?;
     let mut survivor = survivor::read(from)?;
     let found = [
         Ok(given.clone()),

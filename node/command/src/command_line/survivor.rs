@@ -2,20 +2,30 @@
 
 use std::path::Path;
 
-use anyhow::{Result, anyhow, bail};
+use anyhow::{Error, Result, anyhow, bail};
 use quorate_node::key_value::{MULTI_PAXOS, Survivor};
-use quorate_node::storage::{self, MARK_FILE_NAME};
+use quorate_node::storage::{self, FILE_NAME, LOG_FILE_NAME, MARK_FILE_NAME};
 
 use super::data_loss::describe_gap;
 use super::output::note;
 
+/// Fails if a directory has no file of a store.
+pub(crate) fn check_present(directory: &Path) -> Result<()> {
+    let is_missing = |name: &&str| matches!(directory.join(name).try_exists(), Ok(false));
+    if [FILE_NAME, LOG_FILE_NAME].iter().all(is_missing) {
+        return Err(cannot_read(directory, &storage::Error::Empty));
+    }
+    Ok(())
+}
+
+fn cannot_read(directory: &Path, error: &storage::Error) -> Error {
+    let cause = explain(error, directory);
+    anyhow!("cannot read {}: {cause}", directory.display())
+}
+
 /// Reads a stopped node's directory, and says which writes may be missing from it.
 pub(crate) fn read(directory: &Path) -> Result<Survivor> {
-    let survivor = Survivor::read(directory);
-    let survivor = survivor.map_err(|error| {
-        let cause = explain(&error, directory);
-        anyhow!("cannot read {}: {cause}", directory.display())
-    })?;
+    let survivor = Survivor::read(directory).map_err(|error| cannot_read(directory, &error))?;
     let (node, last) = (survivor.node.0, survivor.last);
     if last.index == 0 {
         bail!("node {node} never received any data: use the directory of another node");
@@ -32,7 +42,7 @@ pub(crate) fn read(directory: &Path) -> Result<Survivor> {
         ),
     };
     let others = if survivor.is_only_copy {
-        "A later leader has contradicted this log, so other nodes may have acknowledged different \
+        "The cluster has contradicted this log, so other nodes may have acknowledged different \
          writes, which only a backup of their data keeps"
             .to_owned()
     } else {
