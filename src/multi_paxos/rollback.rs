@@ -38,7 +38,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     /// Resends the value that precedes each follower's next heartbeat. A value that is n times as
     /// large as a heartbeat's allowance goes with every n-th heartbeat.
     pub(super) fn resend_with_heartbeats(&mut self) {
-        let mut is_paced = false;
+        let mut longest_period = 1;
         for peer in self.peers() {
             let Role::Leader(leader) = &self.state.role else {
                 return;
@@ -48,14 +48,14 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
                 continue;
             };
             let period = bytes.div_ceil(BYTES_PER_HEARTBEAT).max(1);
-            is_paced |= period > 1;
+            longest_period = longest_period.max(period);
             if (leader.paced_heartbeats + 1).is_multiple_of(period) {
                 self.resend_value(peer, slot);
             }
         }
-        // Counting every heartbeat would give a model infinitely many states.
-        if is_paced && let Role::Leader(leader) = &mut self.state.role {
-            leader.paced_heartbeats += 1;
+        // The count wraps around, so that a model has finitely many states.
+        if let Role::Leader(leader) = &mut self.state.role {
+            leader.paced_heartbeats = (leader.paced_heartbeats + 1) % longest_period;
         }
     }
 

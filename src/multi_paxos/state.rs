@@ -99,8 +99,8 @@ pub struct Leader<M: StateMachine> {
     pub unanswered: u16,
     /// The leadership transfer in progress, if any.
     pub transfer: Option<Transfer>,
-    /// With rollback checks: the number of heartbeats at which a value was too large to be resent
-    /// with each of them.
+    /// With rollback checks: the heartbeats since the leader last resent a value that is too large
+    /// for each of them.
     pub(super) paced_heartbeats: usize,
     /// With rollback checks: the followers to which a value of any size has been resent.
     pub(super) compared: ProcessSet,

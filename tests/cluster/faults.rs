@@ -78,7 +78,11 @@ fn faults(bug: Bug) -> &'static [Fault] {
         // `snapshots::a_follower_catches_up` shows this bug.
         Bug::RestartsTransfers => &[],
         // Only the simulation plants this bug.
-        Bug::PromotesEarly | Bug::ForgetsResponses | Bug::NeverDefers | Bug::NeverBacksOff => &[],
+        Bug::PromotesEarly
+        | Bug::ForgetsResponses
+        | Bug::NeverDefers
+        | Bug::NeverBacksOff
+        | Bug::StopsAtLaterSnapshots => &[],
     }
 }
 

@@ -47,6 +47,8 @@ pub enum Bug {
     ForgetsResponses,
     NeverDefers,
     NeverBacksOff,
+    /// A follower raises an alarm at a snapshot with sessions that it has not applied yet.
+    StopsAtLaterSnapshots,
 }
 
 /// The arguments of a node.
@@ -81,6 +83,14 @@ pub struct ForgetsResponses;
 
 impl Rules for ForgetsResponses {
     fn forgets_responses(&self, _: bool) -> bool {
+        true
+    }
+}
+
+pub struct StopsAtLaterSnapshots;
+
+impl Rules for StopsAtLaterSnapshots {
+    fn knows_session_at(&self, _: u64, _: u64) -> bool {
         true
     }
 }
@@ -241,6 +251,7 @@ fn protocol(bug: Bug, server: Raft<Map>) -> Mutated<Server> {
         Bug::PromotesEarly => &LagsByAnySize,
         Bug::ForgetsResponses => &ForgetsResponses,
         Bug::NeverDefers => &NeverDefers,
+        Bug::StopsAtLaterSnapshots => &StopsAtLaterSnapshots,
         _ => &Published,
     };
     let server = match bug {
@@ -265,6 +276,7 @@ fn protocol(bug: Bug, server: Raft<Map>) -> Mutated<Server> {
         | Bug::AcceptsAnyDisk
         | Bug::ForgetsResponses
         | Bug::NeverDefers
+        | Bug::StopsAtLaterSnapshots
         | Bug::NeverBacksOff
         | Bug::PromotesEarly => {}
     }

@@ -23,24 +23,37 @@ pub async fn run_alone<P: Protocol>(
 ) -> Vec<RecordOf<P>> {
     let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("a directory");
     let identity = identity_of("alone", 0, "any");
-    let listener = bind(&SocketAddr::from(([127, 0, 0, 1], 0)).into(), false).await;
+    let store = Store::create(directory.path(), &identity, 0).expect("a store");
     let node = Node {
+        settings,
+        trace,
+        ..node_on(store, protocol, service).await
+    };
+    node.run(stop).await.expect("nothing fails");
+    let (store, _) = Store::open(directory.path(), &identity).expect("the store");
+    store.read::<P>(ME).expect("its records")
+}
+
+pub async fn node_on<P: Protocol, S: Service<P>>(
+    store: Store,
+    protocol: P,
+    service: S,
+) -> Node<P, S> {
+    let listener = bind(&SocketAddr::from(([127, 0, 0, 1], 0)).into(), false).await;
+    Node {
         protocol,
         me: ME,
-        store: Store::create(directory.path(), &identity, 0).expect("a store"),
+        store,
         service,
         hello: Hello {
-            cluster: identity.cluster.clone(),
-            protocol: identity.protocol.clone(),
+            cluster: "alone".to_owned(),
+            protocol: "any".to_owned(),
             speaker: Speaker::Node(ME),
             disks: Disks::new(),
         },
         listener: listener.expect("a free port"),
         peers: BTreeMap::new(),
-        settings,
-        trace,
-    };
-    node.run(stop).await.expect("nothing fails");
-    let (store, _) = Store::open(directory.path(), &identity).expect("the store");
-    store.read::<P>(ME).expect("its records")
+        settings: NodeSettings::default(),
+        trace: None,
+    }
 }

@@ -4,8 +4,10 @@
 use std::sync::mpsc::channel;
 
 use quorate::two_phase_commit::{Record, TwoPhaseCommit};
+use quorate_node::key_value::{KeyValue, Protocol};
 use quorate_node::storage::{Batch, Blobs, Disk, ForgetfulDisk, Store, Survives};
 
+use crate::alone::{ME, node_on};
 use crate::drive::{Drive, in_both_formats};
 use crate::storage::{ONE, TWO, batch, identity, read, record};
 
@@ -128,4 +130,19 @@ fn a_power_cut_during_the_restart_after_a_failed_sync_loses_no_acknowledged_reco
             }
         }
     });
+}
+
+#[tokio::test]
+async fn a_node_names_the_first_disk_error_although_another_writer_has_met_it() {
+    for drive in [Drive::of(ForgetfulDisk::new(), None), Drive::with_log()] {
+        let store = drive.create(&identity(), 0).unwrap();
+        let disks = [(ME, store.incarnation().unwrap())].into();
+        // Like the deletion of an old snapshot, this write fails without stopping the node.
+        drive.fail_one_sync(0, 0);
+        store.keep_disks(ME, &disks).unwrap_err();
+        let protocol = Protocol::new(1, Default::default()).unwrap();
+        let node = node_on(store, protocol, KeyValue::new(ME, Default::default())).await;
+        let error = node.run(Default::default()).await.unwrap_err().to_string();
+        assert!(error.contains("the sync has failed"), "{error}");
+    }
 }

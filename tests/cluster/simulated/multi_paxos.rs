@@ -11,7 +11,7 @@ use quorate_simulation::harness::{self, Defects};
 use quorate_simulation::{Outcome, Plan, Protocol};
 
 use super::search::first_seed;
-use crate::node::{Bug, ForgetsResponses, creating_store, prepare};
+use crate::node::{Bug, ForgetsResponses, StopsAtLaterSnapshots, creating_store, prepare};
 
 const PLANTED: [(Bug, Violation); 12] = [
     (Bug::TellsBeforeItIsDurable, LostWrite),
@@ -59,6 +59,12 @@ impl Rules for ForgetsResponses {
     }
 }
 
+impl Rules for StopsAtLaterSnapshots {
+    fn knows_session_at(&self, _: u64, _: u64) -> bool {
+        true
+    }
+}
+
 struct DownloadsOwnVotes;
 
 impl Rules for DownloadsOwnVotes {
@@ -75,8 +81,14 @@ impl Rules for ForcesEverySnapshot {
     }
 }
 
-/// The rules without which a cluster stalls on slow links or disks, and a part of the evidence.
-const REVERTED: [(&str, &dyn Rules, Violation, &str); 5] = [
+/// Wrong rules, most of which stall a cluster on slow links or disks, and a part of the evidence.
+const REVERTED: [(&str, &dyn Rules, Violation, &str); 6] = [
+    (
+        "StopsAtLaterSnapshots",
+        &StopsAtLaterSnapshots,
+        NodeFailure,
+        "a false alarm",
+    ),
     (
         "ForgetsResponses",
         &ForgetsResponses,

@@ -14,7 +14,7 @@ use super::reverted::{BindsListedAddress, MovesRace, SkipsDisplacedVoter, WipedF
 use super::search::first_seed;
 use crate::node::{Bug, creating_store, plant};
 
-const PLANTED: [(Bug, Violation); 14] = [
+const PLANTED: [(Bug, Violation); 15] = [
     (Bug::TellsBeforeItIsDurable, LostWrite),
     (Bug::TellsBeforeItIsDurable, ForgottenAcknowledgement),
     (Bug::LosesItsVote, DoubleVote),
@@ -29,6 +29,7 @@ const PLANTED: [(Bug, Violation); 14] = [
     (Bug::LacksExtensions, DeafLeaderStays),
     (Bug::RestartsTransfers, LaggingFollower),
     (Bug::PromotesEarly, EarlyPromotion),
+    (Bug::StopsAtLaterSnapshots, NodeFailure),
 ];
 
 const REVERTED: [(&str, &dyn Rules, Violation); 4] = [

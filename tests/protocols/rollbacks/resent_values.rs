@@ -193,6 +193,18 @@ fn an_idle_leader_resends_at_most_256_bytes_for_each_heartbeat() {
 }
 
 #[test]
+fn an_idle_leader_returns_to_an_earlier_state_so_that_its_model_is_finite() {
+    let mut cluster = common_history(0, 1000);
+    let mut states = Vec::new();
+    for _ in 0..12 {
+        cluster.expire(A, Timer::Heartbeat);
+        cluster.settle();
+        states.push(cluster.state(A).unwrap().clone());
+    }
+    assert!(states[11] == states[7]);
+}
+
+#[test]
 fn a_failover_does_not_wait_for_a_large_value_to_be_resent() {
     for (bytes, is_resent) in [(MEDIUM, true), (LARGE, false)] {
         let mut cluster = common_history(0, bytes);
