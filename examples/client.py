@@ -181,7 +181,9 @@ class Client:
                     raise SystemExit(f"request refused with code {refusal}; an earlier attempt may have taken effect")
                 if refusal < 2 and answer.varint() == 1:  # redirected to the leader
                     self.leader, self.node = answer.varint(), None
-                    continue
+                    if self.leader not in denied:
+                        continue
+                    down.update(range(len(self.nodes)))  # no other node can serve the request
             except (ssl.SSLEOFError, ssl.SSLZeroReturnError, ssl.SSLSyscallError):
                 down.add(self.leader)
                 is_unknown |= self.node is not None

@@ -37,9 +37,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             compared: ProcessSet::default(),
         });
         self.output(Output::Leads { term: ballot });
-        for peer in self.peers() {
-            self.resend_unless_large(peer, commit);
-        }
+        self.resend_after_election();
         if adopted.is_empty() {
             return self.send_heartbeats();
         }
@@ -166,10 +164,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         response: Message<M>,
     ) {
         let counts = (self.protocol.rules).counts_response(self.state.promised, ballot);
-        if counts
-            && let Message::Accepted { through, .. } | Message::Missing { through, .. } = response
-        {
-            self.resend_to_latecomer(from, through);
+        if counts && let Message::Accepted { through, .. } = response {
+            self.resend_at_first_response(from, through);
         }
         let (true, Role::Leader(leader)) = (counts, &mut self.state.role) else {
             return;
@@ -187,7 +183,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
                 let skips_slots = is_piped && through >= progress.next;
                 progress.matches_up_to(through, |last| rules.frees_window(last, through));
                 if skips_slots {
-                    self.resend_unless_large(from, through);
+                    self.resend_skipped(from, through);
                 }
                 match self.learn(through) || is_piped {
                     true => self.send_ahead(from),
@@ -199,7 +195,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
                 let previous = through.clamp(progress.matched, after - 1);
                 progress.next = previous + 1;
                 progress.sending = Sending::Probe;
-                self.resend_unless_large(from, previous);
+                self.resend_skipped(from, previous);
                 self.send_entries(from);
             }
             Message::Missing { after, .. } => {

@@ -11,7 +11,7 @@
 //! follower that lacks exactly this slot, and so hide a lost vote or a conflict in the slot before.
 
 use super::{Ballot, Message, Phase, Role, Rules, ServerStep, Slot};
-use crate::protocol::{ProcessId, ProcessSet};
+use crate::protocol::ProcessId;
 use crate::replicated_log::{
     Alarm, Chunk, Entries, Entry, Output, Part, RESENT_BYTES_MAX, StateMachine, probe, size,
 };
@@ -59,35 +59,46 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Resends the value in `slot`, unless it is so large that it could delay a failover.
-    pub(super) fn resend_unless_large(&mut self, to: ProcessId, slot: Slot) {
-        if let Some(..=RESENT_BYTES_MAX) = self.resent_bytes(slot) {
-            self.resend_value(to, slot);
+    /// Resends the last chosen value after an election. A large one waits for each follower's first
+    /// response, which shows whether the follower has that slot.
+    pub(super) fn resend_after_election(&mut self) {
+        let commit = self.state.commit;
+        if let Some(..=RESENT_BYTES_MAX) = self.resent_bytes(commit) {
+            for peer in self.peers() {
+                self.resend_value(peer, commit);
+            }
         }
     }
 
-    /// Handles a follower's report that it has the slots up to `through`. If this is its first
-    /// report, and the others form a quorum, the follower may have missed a whole second history.
-    /// No client waits for this follower, so it gets its last value once, however large that is.
-    #[inline]
-    pub(super) fn resend_to_latecomer(&mut self, follower: ProcessId, through: Slot) {
-        let Role::Leader(leader) = &self.state.role else {
-            return;
-        };
-        if leader.progress[follower].matched > 0 || leader.compared.contains(follower) {
-            return;
+    /// Resends the last value that a follower has acknowledged without receiving it. Large values
+    /// delay writes on a slow link, so each follower gets at most one of them in a ballot.
+    pub(super) fn resend_skipped(&mut self, to: ProcessId, slot: Slot) {
+        match self.resent_bytes(slot) {
+            Some(..=RESENT_BYTES_MAX) => self.resend_value(to, slot),
+            Some(_) => self.resend_once(to, slot),
+            None => {}
         }
-        let has_acknowledged = |peer: &ProcessId| leader.progress[*peer].matched > 0;
-        let mut others: ProcessSet = self.peers().filter(has_acknowledged).collect();
-        others.insert(self.me);
-        let slot = through.min(self.state.log.last());
-        // Each heartbeat resends a small value anyway.
-        if self.protocol.is_quorum(Phase::Two, others)
+    }
+
+    /// Handles a follower's acknowledgement of the slots up to `through`. Before its first one, the
+    /// follower may have missed the election, and heartbeats resend only a small value promptly.
+    #[inline]
+    pub(super) fn resend_at_first_response(&mut self, from: ProcessId, through: Slot) {
+        let slot = through.min(self.state.commit);
+        if let Role::Leader(leader) = &self.state.role
+            && leader.progress[from].matched == 0
             && self.resent_bytes(slot) > Some(BYTES_PER_HEARTBEAT)
-            && let Role::Leader(leader) = &mut self.state.role
         {
-            leader.compared.insert(follower);
-            self.resend_value(follower, slot);
+            self.resend_once(from, slot);
+        }
+    }
+
+    fn resend_once(&mut self, to: ProcessId, slot: Slot) {
+        if let Role::Leader(leader) = &mut self.state.role
+            && !leader.compared.contains(to)
+        {
+            leader.compared.insert(to);
+            self.resend_value(to, slot);
         }
     }
 

@@ -102,7 +102,7 @@ pub struct Leader<M: StateMachine> {
     /// With rollback checks: the heartbeats since the leader last resent a value that is too large
     /// for each of them.
     pub(super) paced_heartbeats: usize,
-    /// With rollback checks: the followers to which a value of any size has been resent.
+    /// With rollback checks: the followers that have had their one resent value of any size.
     pub(super) compared: ProcessSet,
 }
 

@@ -195,6 +195,17 @@ fn a_restore_that_was_interrupted_between_its_last_renames_is_finished_by_the_ne
 }
 
 #[test]
+fn a_restore_does_not_finish_the_creation_of_an_empty_cluster() {
+    let (old, empty) = (with_backup(), Cluster::made(&["--nodes", "1"]));
+    let (target, name) = (empty.data(), "unfinished-0123456789abcdef");
+    fs::write(target.join("cluster.toml.unfinished"), name).unwrap();
+    fs::create_dir(target.join(name)).unwrap();
+    fs::rename(empty.file(), target.join(name).join("cluster.toml")).unwrap();
+    fails(restore(&old, &target, 0), "the directory is not empty");
+    assert!(!empty.file().exists());
+}
+
+#[test]
 fn the_working_directory_is_not_taken_for_an_unfinished_restore() {
     let empty = tempfile::tempdir().unwrap();
     let mut command = start(Path::new("."));

@@ -180,41 +180,80 @@ fn a_page_has_a_limited_number_of_pairs_however_small_they_are() {
     assert_eq!((pairs.len(), more), (32_768, true));
 }
 
-#[test]
-fn one_iteration_serves_only_some_of_many_reads_and_later_ones_serve_the_rest() {
-    let query = Query::Range {
+impl Served {
+    /// Receives all requests in one iteration, and completes the round of their reads.
+    fn ask_at_once(&mut self, requests: impl Iterator<Item = (Arc<Outbox>, Operation)>) {
+        let state = self.cluster.state(LEADER).unwrap();
+        for (connection, query) in requests {
+            (self.service).ask(state, &connection, Request { number: 0, query });
+        }
+        for request in self.service.submit(state) {
+            self.cluster.submit(LEADER, request);
+        }
+        self.settle();
+    }
+}
+
+/// A leader whose map has 2,000 pairs, which make one page.
+fn with_pairs() -> Served {
+    let mut served = Served::new();
+    for sequence in 1..=2000_u64 {
+        let (key, value) = (sequence.to_be_bytes().to_vec().into(), "".into());
+        let Operation::Execute { origin, .. } = command(CLIENT, sequence) else {
+            unreachable!();
+        };
+        let command = Command::Put { key, value };
+        served.ask(Operation::Execute { origin, command });
+        served.cluster.settle();
+    }
+    served.settle();
+    served
+}
+
+fn whole_range() -> Query {
+    Query::Range {
         from: "".into(),
         to: None,
         limit: u64::MAX,
-    };
+    }
+}
+
+#[test]
+fn one_iteration_serves_only_some_of_many_reads_and_later_ones_serve_the_rest() {
+    let (range, query) = (0, whole_range());
     let operations = [
         Operation::Read(Query::Get { key: "key".into() }),
-        Operation::Read(query.clone()),
-        Operation::BeginRange {
-            range: 0,
-            query: query.clone(),
-        },
-        Operation::ContinueRange {
-            range: 0,
-            index: 0,
-            query,
-        },
-        Operation::BeginBackup { backup: 0 },
-        Operation::CopyPart { backup: 0, part: 0 },
+        Operation::Read(whole_range()),
+        Operation::BeginRange { range, query },
     ];
+    let mut served = with_pairs();
     for operation in operations {
-        let mut served = Served::new();
-        let state = served.cluster.state(LEADER).unwrap();
-        for number in 0..3000 {
-            let query = operation.clone();
-            (served.service).ask(state, &served.connection, Request { number, query });
-        }
-        for request in served.service.submit(state) {
-            served.cluster.submit(LEADER, request);
-        }
-        served.settle();
+        let request = (Arc::clone(&served.connection), operation.clone());
+        served.ask_at_once(std::iter::repeat_n(request, 3000));
+        assert!(served.service.has_work(), "{operation:?}");
         assert!((1..3000).contains(&served.waiting()), "{operation:?}");
-        (0..3000).for_each(|_| served.end_turn());
+        while served.service.has_work() {
+            served.end_turn();
+        }
         assert_eq!(served.waiting(), 0, "{operation:?}");
     }
+}
+
+#[test]
+fn a_crowd_of_ranges_delays_no_get_and_no_backup_and_leaves_room_for_commands() {
+    let mut served = with_pairs();
+    let crowd = Arc::new(Outbox::new(&TransportSettings::default()));
+    let ranges = std::iter::repeat_n((Arc::clone(&crowd), Operation::Read(whole_range())), 9000);
+    let others = [
+        Operation::Read(Query::Get { key: "key".into() }),
+        Operation::BeginBackup { backup: 0 },
+        command(CLIENT, 2001),
+    ];
+    let connection = Arc::clone(&served.connection);
+    let others = others.map(|operation| (Arc::clone(&connection), operation));
+    drop(connection);
+    let last = served.state().log.last().index;
+    served.ask_at_once(ranges.chain(others));
+    assert!(Arc::strong_count(&crowd) > 1);
+    assert_eq!((served.waiting(), served.state().commit), (0, last + 1));
 }

@@ -58,6 +58,11 @@ impl Machine for Map {
         if fits { Ok(()) } else { Err(TOO_LONG) }
     }
 
+    #[inline]
+    fn is_range(query: &Query) -> bool {
+        matches!(query, Query::Range { .. })
+    }
+
     fn empty_query() -> Query {
         Query::Get { key: Bytes::new() }
     }

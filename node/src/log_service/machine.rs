@@ -32,6 +32,11 @@ pub trait Machine: StateMachine {
 
     fn accept_query(query: &Self::Query) -> Result<(), Response<()>>;
 
+    /// Whether a query reads a page of a range, which costs far more than other queries.
+    fn is_range(_query: &Self::Query) -> bool {
+        false
+    }
+
     /// A cheap query, with which a node only confirms that it leads.
     fn empty_query() -> Self::Query;
 

@@ -4,6 +4,8 @@
 //! iteration of the event loop. The service then evaluates a few reads in each iteration, so that no
 //! number of readers can delay a heartbeat. Such a read is still linearizable, because any later state
 //! also includes all writes that were acknowledged before the read began.
+//!
+//! Each kind of read waits in its own [`Lane`], so that a crowd of one kind starves no other kind.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::{Duration, Instant};
@@ -14,10 +16,27 @@ use quorate::raft::Ticket;
 use super::{NewView, PageRequest, WaitingClient};
 use crate::environment::{Tunable, elapsed};
 
-/// An iteration begins no further read after it has spent this time on reads.
+/// An iteration begins no further read of a lane after it has spent this time on that lane.
 const READING_MAX: Duration = Duration::from_millis(2);
-/// The most reads that one iteration serves.
+/// The most reads that one iteration serves from a lane.
 const SERVED_MAX: Tunable = Tunable::new("reads in an iteration", 1, 1 << 10);
+/// The most reads in a lane. Queries instead count towards the service's window, like commands.
+const LANE_MAX: Tunable = Tunable::new("reads in a lane", 4, 1 << 10);
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(super) enum Lane {
+    /// All reads that belong to no other lane.
+    Queries,
+    /// Single pages, and the first pages of ranges.
+    Ranges,
+    /// The later pages of ranges.
+    Pages,
+    Backups,
+}
+
+impl Lane {
+    pub(super) const ALL: [Self; 4] = [Self::Queries, Self::Ranges, Self::Pages, Self::Backups];
+}
 
 /// What a client wants to read.
 #[derive(Debug)]
@@ -35,6 +54,7 @@ pub(super) enum Read<Q> {
 pub(super) struct Reader<Q> {
     pub(super) read: Read<Q>,
     pub(super) client: WaitingClient,
+    lane: Lane,
 }
 
 #[derive_where(Default)]
@@ -44,27 +64,38 @@ pub(super) struct Reads<Q> {
     unsubmitted: Vec<Reader<Q>>,
     /// The reads that await the log's response, by the ticket of their empty query.
     unconfirmed: BTreeMap<Ticket, Vec<Reader<Q>>>,
-    /// The reads that can be served, oldest first.
-    ready: VecDeque<Reader<Q>>,
-    /// The number of reads in all three stages.
-    count: usize,
+    lanes: [Queue<Q>; Lane::ALL.len()],
     last_ticket: Ticket,
 }
 
+#[derive_where(Default)]
+#[derive(Debug)]
+struct Queue<Q> {
+    /// The lane's reads that can be served, oldest first.
+    ready: VecDeque<Reader<Q>>,
+    /// The number of the lane's reads, including those that are not ready.
+    count: usize,
+}
+
 impl<Q> Reads<Q> {
-    pub(super) fn count(&self) -> usize {
-        self.count
+    pub(super) fn count(&self, lane: Lane) -> usize {
+        self.lanes[lane as usize].count
     }
 
-    pub(super) fn has_ready(&self) -> bool {
-        !self.ready.is_empty()
+    pub(super) fn is_full(&self, lane: Lane) -> bool {
+        self.count(lane) >= LANE_MAX.get()
     }
 
-    pub(super) fn push(&mut self, read: Read<Q>, client: WaitingClient) {
-        self.count += 1;
-        let reader = Reader { read, client };
+    pub(super) fn has_ready(&self, lane: Lane) -> bool {
+        !self.lanes[lane as usize].ready.is_empty()
+    }
+
+    pub(super) fn push(&mut self, lane: Lane, read: Read<Q>, client: WaitingClient) {
+        let queue = &mut self.lanes[lane as usize];
+        queue.count += 1;
+        let reader = Reader { read, client, lane };
         if matches!(reader.read, Read::Page(_)) {
-            self.ready.push_back(reader);
+            queue.ready.push_back(reader);
         } else {
             self.unsubmitted.push(reader);
         }
@@ -82,15 +113,19 @@ impl<Q> Reads<Q> {
     }
 
     pub(super) fn on_confirmed(&mut self, ticket: Ticket) {
-        let readers = self.unconfirmed.remove(&ticket);
-        self.ready.extend(readers.unwrap_or_default());
+        for reader in self.unconfirmed.remove(&ticket).unwrap_or_default() {
+            self.lanes[reader.lane as usize].ready.push_back(reader);
+        }
     }
 
     /// Takes the clients whose query the log has refused.
     pub(super) fn take_refused(&mut self, ticket: Ticket) -> Vec<WaitingClient> {
-        let readers = self.unconfirmed.remove(&ticket).unwrap_or_default();
-        self.count -= readers.len();
-        readers.into_iter().map(|reader| reader.client).collect()
+        let mut clients = Vec::new();
+        for reader in self.unconfirmed.remove(&ticket).unwrap_or_default() {
+            self.lanes[reader.lane as usize].count -= 1;
+            clients.push(reader.client);
+        }
+        clients
     }
 
     /// Takes the clients of all queries that the log has not answered.
@@ -100,14 +135,15 @@ impl<Q> Reads<Q> {
         clients.flatten().collect()
     }
 
-    /// Takes the next read, unless this iteration has read enough. It has served `served` reads,
-    /// and the first of them began at `since`.
-    pub(super) fn next(&mut self, served: usize, since: Instant) -> Option<Reader<Q>> {
+    /// Takes a lane's next read, unless this iteration has read enough. It has served `served` reads
+    /// of the lane, and the first of them began at `since`.
+    pub(super) fn next(&mut self, lane: Lane, served: usize, since: Instant) -> Option<Reader<Q>> {
         if served >= SERVED_MAX.get() || served > 0 && elapsed(since) >= READING_MAX {
             return None;
         }
-        let reader = self.ready.pop_front()?;
-        self.count -= 1;
+        let queue = &mut self.lanes[lane as usize];
+        let reader = queue.ready.pop_front()?;
+        queue.count -= 1;
         Some(reader)
     }
 }

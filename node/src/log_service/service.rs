@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::access::authorise;
 use super::compaction::{Compaction, entry_bytes};
 use super::metrics::Metrics;
-use super::reads::{Read, Reader, Reads};
+use super::reads::{Lane, Read, Reads};
 use super::space::Space;
 use super::status::status;
 use super::transfers::Transfers;
@@ -24,10 +24,6 @@ use crate::window::{ACCEPTED, Arrival, Window, count_shed};
 use quorate::protocol::{ProcessId, ProcessSet, Protocol, RecordOf, ValueChecks};
 use quorate::replicated_log::{self as log, Origin, Output, Request, Term, Timer};
 use quorate::timing::LogTimeouts;
-
-/// The number of requests by which backups and the pages of views may exceed the window. An overload
-/// would otherwise starve them.
-const RESERVED_FOR_VIEWS: usize = 64;
 
 /// A node's service for the machine `M`, on either log.
 #[derive(Debug)]
@@ -104,50 +100,52 @@ impl<M: Machine> LogService<M> {
         let waiting = WaitingClient::new(caller, known, if_unsent, arrival, latency);
         match operation {
             Operation::Open { client } => {
-                if !self.sheds(&waiting, 0) {
+                if self.window.has_room(self.pending()) {
                     self.waiting.open(client, waiting);
+                } else {
+                    shed(&waiting);
                 }
             }
             Operation::Execute { origin, command } => match M::accept_command(command) {
                 Ok(command) => self.execute(state, origin, command, waiting),
                 Err(response) => waiting.respond(response),
             },
-            Operation::Read(query) => {
-                if self.admits_query(&query, &waiting, 0) {
-                    self.reads.push(Read::Query(query), waiting);
+            Operation::Read(query) => match M::accept_query(&query) {
+                Ok(()) if M::is_range(&query) => {
+                    self.read(Lane::Ranges, Read::Query(query), waiting)
                 }
-            }
-            Operation::BeginRange { range, query } => {
-                if self.admits_query(&query, &waiting, 0) {
+                Ok(()) => self.read(Lane::Queries, Read::Query(query), waiting),
+                Err(response) => waiting.respond(response),
+            },
+            Operation::BeginRange { range, query } => match M::accept_query(&query) {
+                Ok(()) => {
                     let view = NewView::Range { range, query };
-                    self.reads.push(Read::NewView(Box::new(view)), waiting);
+                    self.read(Lane::Ranges, Read::NewView(Box::new(view)), waiting);
                 }
-            }
+                Err(response) => waiting.respond(response),
+            },
             Operation::BeginBackup { backup } => {
-                if !self.sheds(&waiting, RESERVED_FOR_VIEWS) {
-                    let view = NewView::Backup { backup };
-                    self.reads.push(Read::NewView(Box::new(view)), waiting);
-                }
+                let view = NewView::Backup { backup };
+                self.read(Lane::Backups, Read::NewView(Box::new(view)), waiting);
             }
             Operation::ContinueRange {
                 range,
                 index,
                 query,
-            } => {
-                if self.admits_query(&query, &waiting, RESERVED_FOR_VIEWS) {
+            } => match M::accept_query(&query) {
+                Ok(()) => {
                     let page = PageRequest::Range {
                         range,
                         index,
                         query,
                     };
-                    self.reads.push(Read::Page(Box::new(page)), waiting);
+                    self.read(Lane::Pages, Read::Page(Box::new(page)), waiting);
                 }
-            }
+                Err(response) => waiting.respond(response),
+            },
             Operation::CopyPart { backup, part } => {
-                if !self.sheds(&waiting, RESERVED_FOR_VIEWS) {
-                    let page = PageRequest::Backup { backup, part };
-                    self.reads.push(Read::Page(Box::new(page)), waiting);
-                }
+                let page = PageRequest::Backup { backup, part };
+                self.read(Lane::Backups, Read::Page(Box::new(page)), waiting);
             }
             Operation::ReleaseView(view) => self.extras.release_view(view, &waiting),
             Operation::Hashes => self.extras.hashes(&waiting),
@@ -160,29 +158,28 @@ impl<M: Machine> LogService<M> {
         }
     }
 
-    /// The number of accepted requests that have had no response yet.
+    /// The number of requests in the window.
     fn pending(&self) -> usize {
-        self.waiting.count() + self.reads.count()
+        self.waiting.count() + self.reads.count(Lane::Queries)
     }
 
-    /// Whether a query is valid, and the node is not overloaded. Otherwise refuses the query.
-    fn admits_query(&mut self, query: &M::Query, waiting: &WaitingClient, reserve: usize) -> bool {
-        if let Err(response) = M::accept_query(query) {
-            waiting.respond(response);
-            return false;
-        }
-        !self.sheds(waiting, reserve)
+    /// The number of accepted requests that have had no response yet.
+    fn unanswered(&self) -> usize {
+        let reads: usize = Lane::ALL.iter().map(|lane| self.reads.count(*lane)).sum();
+        self.waiting.count() + reads
     }
 
-    /// Refuses a request that adds load if the node is overloaded, and returns whether it did. The
-    /// request may exceed the window by `reserve` requests.
-    fn sheds(&mut self, waiting: &WaitingClient, reserve: usize) -> bool {
-        if self.window.has_room(self.pending().saturating_sub(reserve)) {
-            return false;
+    /// Queues a read, unless its lane is overloaded.
+    fn read(&mut self, lane: Lane, read: Read<M::Query>, waiting: WaitingClient) {
+        let has_room = match lane {
+            Lane::Queries => self.window.has_room(self.pending()),
+            Lane::Ranges | Lane::Pages | Lane::Backups => !self.reads.is_full(lane),
+        };
+        if has_room {
+            self.reads.push(lane, read, waiting);
+        } else {
+            shed(&waiting);
         }
-        count_shed();
-        waiting.refuse(Refusal::Full);
-        true
     }
 
     fn execute(
@@ -199,8 +196,7 @@ impl<M: Machine> LogService<M> {
         }
         // The retry of a pending command adds no load.
         if !self.window.has_room(self.pending()) && !self.waiting.has(&origin) {
-            count_shed();
-            return waiting.refuse(Refusal::Full);
+            return shed(&waiting);
         }
         self.waiting.execute(origin, command, state.last, waiting);
     }
@@ -215,7 +211,7 @@ impl<M: Machine> LogService<M> {
             }
             // The target is this node, which already leads. Confirm that with a quorum, because
             // the node may have been deposed without knowing it.
-            leader if leader == to => self.reads.push(Read::Leadership, waiting),
+            leader if leader == to => self.reads.push(Lane::Queries, Read::Leadership, waiting),
             // A transfer stops all writes, so do not start one that cannot succeed. While
             // one is under way, a refusal would wrongly tell its client that it has failed.
             _ if let Some(peer) = to.filter(|it| self.space.is_unreachable(*it))
@@ -265,20 +261,19 @@ impl<M: Machine> LogService<M> {
         }
     }
 
-    /// Serves as many reads as one iteration of the event loop may.
-    fn serve_reads(&mut self, state: &View<'_, M>) {
-        if !self.reads.has_ready() {
+    /// Serves as many of a lane's reads as one iteration of the event loop may.
+    fn serve_reads(&mut self, lane: Lane, state: &View<'_, M>) {
+        if !self.reads.has_ready(lane) {
             return;
         }
         let (mut served, since) = (0, now());
-        while let Some(Reader { read, client }) = self.reads.next(served, since) {
+        while let Some(reader) = self.reads.next(lane, served, since) {
+            let client = reader.client;
             if !client.is_connected() {
                 continue;
             }
             served += 1;
-            // A page needs no round trip, so its latency would make all other requests seem late.
-            let is_measured = !matches!(read, Read::Page(_));
-            match read {
+            match reader.read {
                 Read::Query(query) => {
                     client.answer(Answer::Replied(state.applied.machine.query(&query)));
                 }
@@ -286,7 +281,7 @@ impl<M: Machine> LogService<M> {
                 Read::Page(request) => self.extras.send_page(*request, &client),
                 Read::Leadership => client.name_leader(self.me),
             }
-            if is_measured {
+            if lane == Lane::Queries {
                 self.window.on_response(client.arrival, false);
             }
         }
@@ -316,12 +311,14 @@ impl<M: Machine> LogService<M> {
         }
         self.waiting.forget_past_commands(state.last);
         self.extras.turned(state);
-        self.serve_reads(state);
+        for lane in Lane::ALL {
+            self.serve_reads(lane, state);
+        }
     }
 
     pub(super) fn add_levels(&self, log: &impl Log<M>, levels: &mut Levels) {
         let state = log.view(self.me);
-        levels.empty("waiting requests", self.pending());
+        levels.empty("waiting requests", self.unanswered());
         levels.at_most("uncommitted entries", log.uncommitted(), 0);
         levels.empty("unwritten snapshots", state.taken.iter().len());
         let bytes = log.committed_bytes(state.compacted(), entry_bytes::<M>) as u64;
@@ -363,6 +360,12 @@ impl<M: Machine> LogService<M> {
             waiting.refuse(refusal.clone());
         }
     }
+}
+
+/// Refuses a request because the node is overloaded.
+fn shed(waiting: &WaitingClient) {
+    count_shed();
+    waiting.refuse(Refusal::Full);
 }
 
 /// The service of a cluster with fixed members.
@@ -463,14 +466,15 @@ where
     }
 
     fn has_work(&self) -> bool {
-        self.reads.has_ready()
+        Lane::ALL.iter().any(|lane| self.reads.has_ready(*lane))
     }
 
     fn turned(&mut self, log: &P::State) {
         let view = log.view(self.me);
         self.after_turn(&view);
         self.compaction.update(log, &view, &self.space.disk);
-        self.metrics.update(P::State::GAUGES, &view, self.pending());
+        self.metrics
+            .update(P::State::GAUGES, &view, self.unanswered());
     }
 
     fn prepare(&mut self, log: &P::State) -> Option<(RecordOf<P>, P::Durable)> {

@@ -149,7 +149,7 @@ async fn the_whole_lines_of_a_half_copied_list_from_windows_take_effect() {
     let [alice, bob] = ["alice", "bob"].map(|name| cluster.credentials_of(name));
     let within_last_hash = text.rfind(" #").unwrap() - 10;
     fs::write(list(&cluster), &text[..within_last_hash]).unwrap();
-    node.says("revoked.txt: line 3 is not");
+    node.says("revoked.txt: line 2 is not");
     let refusal = cluster
         .dial(Speaker::Client, Some(&alice))
         .await
@@ -299,8 +299,8 @@ fn directory_of_client(cluster: &Cluster) -> PathBuf {
 #[test]
 #[ignore = "needs Python: .ci/run runs it"]
 fn the_python_client_sends_nothing_to_a_node_that_its_own_list_revokes() {
-    let cluster = with_clients(&[]);
-    let _node = cluster.start(0);
+    let (cluster, _running) = Cluster::secured("");
+    cluster.elect(0);
     let list = directory_of_client(&cluster).join("revoked.txt");
     fs::copy(cluster.file(), cluster.path("cluster.toml")).unwrap();
     let put = |value| {

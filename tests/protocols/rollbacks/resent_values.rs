@@ -205,14 +205,42 @@ fn an_idle_leader_returns_to_an_earlier_state_so_that_its_model_is_finite() {
 }
 
 #[test]
-fn a_failover_does_not_wait_for_a_large_value_to_be_resent() {
-    for (bytes, is_resent) in [(MEDIUM, true), (LARGE, false)] {
-        let mut cluster = common_history(0, bytes);
-        cluster.expire(C, Timer::Silence);
-        cluster.expire(B, Timer::Election);
-        let mut resent = count_resent(&mut cluster, Some(A));
+fn a_server_that_the_other_history_needs_for_its_quorum_stops_whatever_the_size_of_the_values() {
+    for (bytes, own, others) in iproduct!([SMALL, MEDIUM, LARGE], 1..=3, 1..=3) {
+        let [mut first, mut second] = [(); 2].map(|()| common_history(0, bytes));
+        (0..own).for_each(|id| write(&mut first, &[A, B], 0, 100 + id, bytes));
+        restart_and_elect(&mut second, &[B, C]);
+        (0..others).for_each(|id| write(&mut second, &[B, C], 0, 200 + id, bytes));
+        // C is gone, and both other servers look for a new leader.
+        while first.timers(A).contains(&Timer::Heartbeat) {
+            first.expire(A, Timer::Heartbeat);
+        }
+        while second.timers(B).contains(&Timer::Heartbeat) {
+            second.expire(B, Timer::Heartbeat);
+        }
+        first.expire(A, Timer::Election);
+        first.expire(A, Timer::Election);
+        first.in_flight.clear();
+        second.in_flight.clear();
+        second.expire(B, Timer::Election);
+        exchange((&mut second, B), (&mut first, A));
+        let is_contradicted = matches!(alarm(&first, A), Some(Alarm::Contradicted { .. }));
+        assert!(
+            is_contradicted,
+            "{own} and {others} values of {bytes} bytes"
+        );
+    }
+}
+
+#[test]
+fn a_new_leader_resends_a_large_value_only_once() {
+    let mut cluster = common_history(0, LARGE);
+    cluster.expire(C, Timer::Silence);
+    cluster.expire(B, Timer::Election);
+    let mut resent = count_resent(&mut cluster, Some(A));
+    for _ in 0..10 {
         cluster.expire(B, Timer::Heartbeat);
         resent += count_resent(&mut cluster, Some(A));
-        assert_eq!(resent > 0, is_resent, "{bytes} bytes");
     }
+    assert_eq!(resent, 1);
 }

@@ -218,8 +218,12 @@ fn move_to_vacant(from: &Path, to: &Path) -> Result<()> {
 fn lock_mark(directory: &Path, name: &str) -> Result<File> {
     create_directory(directory)?;
     let mark = directory.join(name);
-    // A restore may take over from an interrupted creation, which has no data to lose.
+    // A restore may take over from an interrupted creation, which has no data to lose. It must not
+    // finish one that has begun to move its empty cluster into place.
+    let is_unfinished =
+        |name: &OsString| name == CREATING || name.to_str().is_some_and(is_workspace);
     if !mark.exists()
+        && entries(directory)?.iter().all(is_unfinished)
         && let Ok(other) = File::open(directory.join(CREATING))
         && other.try_lock().is_ok()
     {
