@@ -10,7 +10,8 @@ use alloc::vec::Vec;
 use super::{Ballot, Leader, Message, Phase, Record, Role, Rules, ServerStep, Slot, State};
 use crate::protocol::{PerProcess, ProcessId, ProcessSet};
 use crate::replicated_log::{
-    Batch, Entries, Output, Progress, Proposal, Refusal, Request, Sending, StateMachine, size,
+    Batch, Entries, Output, Progress, Proposal, Refusal, Request, Sending, StateMachine, probe,
+    size,
 };
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
@@ -33,11 +34,12 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             heard: ProcessSet::default(),
             unanswered: 0,
             transfer: None,
-            paced_heartbeats: 0,
             compared: ProcessSet::default(),
         });
         self.output(Output::Leads { term: ballot });
-        self.resend_after_election();
+        for peer in self.peers() {
+            self.resend_skipped(peer, commit);
+        }
         if adopted.is_empty() {
             return self.send_heartbeats();
         }
@@ -139,19 +141,23 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     /// reveal whether earlier Accepts were lost.
     pub(super) fn send_heartbeats(&mut self) {
         for peer in self.peers() {
-            if let Role::Leader(leader) = &self.state.role
-                && !matches!(leader.progress[peer].sending, Sending::Snapshot(_))
-            {
-                let heartbeat = Message::Accept {
-                    ballot: self.state.promised,
-                    after: leader.progress[peer].next - 1,
-                    entries: Entries::default(),
-                    commit: self.state.commit,
-                    round: leader.round,
-                };
-                self.send_inherited(peer);
-                self.send(peer, heartbeat);
-            }
+            self.send_heartbeat(peer);
+        }
+    }
+
+    fn send_heartbeat(&mut self, to: ProcessId) {
+        if let Role::Leader(leader) = &self.state.role
+            && !matches!(leader.progress[to].sending, Sending::Snapshot(_))
+        {
+            let heartbeat = Message::Accept {
+                ballot: self.state.promised,
+                after: leader.progress[to].next - 1,
+                entries: Entries::default(),
+                commit: self.state.commit,
+                round: leader.round,
+            };
+            self.send_inherited(to);
+            self.send(to, heartbeat);
         }
     }
 
@@ -164,9 +170,6 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         response: Message<M>,
     ) {
         let counts = (self.protocol.rules).counts_response(self.state.promised, ballot);
-        if counts && let Message::Accepted { through, .. } = response {
-            self.resend_at_first_response(from, through);
-        }
         let (true, Role::Leader(leader)) = (counts, &mut self.state.role) else {
             return;
         };
@@ -196,7 +199,15 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
                 progress.next = previous + 1;
                 progress.sending = Sending::Probe;
                 self.resend_skipped(from, previous);
-                self.send_entries(from);
+                // If the follower requests that value, it must arrive before any later entry.
+                if self.is_too_large_to_resend(previous) {
+                    self.send_heartbeat(from);
+                } else {
+                    self.send_entries(from);
+                }
+            }
+            Message::Missing { after, .. } if let Some(slot) = probe::compared_slot(after) => {
+                self.on_value_requested(from, slot);
             }
             Message::Missing { after, .. } => {
                 self.remind(from, after);

@@ -43,8 +43,8 @@ pub enum Message<M: StateMachine> {
     Compacted { ballot: Ballot, part: Part<M> },
     /// Phase 2a: a leader proposes `entries`, starting at slot `after + 1`. `commit` is the
     /// leader's commit index. Without entries, this is a heartbeat or a
-    /// [probe](replicated_log::is_probe). A probe with an entry proposes nothing: it
-    /// [resends a value](Message::resent_value).
+    /// [probe](replicated_log::is_probe). A probe proposes nothing, but may
+    /// [resend a value](Message::resent_value), or carry the hash of a large one in `commit`.
     Accept {
         ballot: Ballot,
         after: Slot,
@@ -60,7 +60,8 @@ pub enum Message<M: StateMachine> {
         round: u64,
     },
     /// The acceptor has ignored an Accept whose entries would leave a gap. `after` echoes the
-    /// Accept. `through` is the last slot that the acceptor can acknowledge.
+    /// Accept. `through` is the last slot that the acceptor can acknowledge. In response to the hash
+    /// of a value, this requests that value.
     Missing {
         ballot: Ballot,
         after: Slot,
@@ -187,9 +188,22 @@ impl<M: StateMachine> Message<M> {
         let Self::Accept { after, entries, .. } = self else {
             return None;
         };
-        let slot = probe::resent_slot(*after)?;
+        let slot = probe::compared_slot(*after)?;
         let (_, value) = entries.iter().next()?;
         Some((slot, value))
+    }
+
+    /// The slot and the hash, if this message carries a [hint](super::hint) in place of a value.
+    pub(super) fn hint(&self) -> Option<(Slot, u64)> {
+        match *self {
+            Self::Accept {
+                after,
+                ref entries,
+                commit,
+                ..
+            } if entries.is_empty() => Some((probe::compared_slot(after)?, commit)),
+            _ => None,
+        }
     }
 
     pub(super) fn probe(ballot: Ballot, after: Slot, round: u64) -> Self {

@@ -63,6 +63,7 @@ pub mod acceptor;
 pub mod candidate;
 mod display;
 pub mod extensions;
+mod hint;
 mod leader;
 pub mod learner;
 mod log;
@@ -168,6 +169,9 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             // `alarm_for` has already checked these.
             Message::Reminder { .. } => {}
             Message::Accept { .. } if message.resent_value().is_some() => {}
+            Message::Accept { ballot, .. } if let Some((slot, hint)) = message.hint() => {
+                self.on_hint(from, ballot, slot, hint);
+            }
             Message::RequestPreVoteHolding { ballot, held } => {
                 self.on_request_pre_vote(from, ballot, held);
             }

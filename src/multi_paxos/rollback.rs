@@ -5,19 +5,21 @@
 //!
 //! A follower acknowledges its chosen slots without receiving them, so the conflicting values may
 //! never be sent. The leader therefore resends the last value that it would otherwise skip: after
-//! its election, whenever it resumes at the follower's position, and with its heartbeats.
+//! its election, whenever it resumes at the follower's position, and with its heartbeats. In place of
+//! a large value, it sends a [hint](super::hint), at which the follower can request the value.
 //!
 //! The value travels in a probe, which no follower accepts. An ordinary Accept would give it to a
 //! follower that lacks exactly this slot, and so hide a lost vote or a conflict in the slot before.
 
+use super::hint::hint_of;
 use super::{Ballot, Message, Phase, Role, Rules, ServerStep, Slot};
 use crate::protocol::ProcessId;
 use crate::replicated_log::{
     Alarm, Chunk, Entries, Entry, Output, Part, RESENT_BYTES_MAX, StateMachine, probe, size,
 };
 
-/// The average number of bytes that a heartbeat may resend. It keeps an idle cluster's traffic low.
-const BYTES_PER_HEARTBEAT: usize = 256;
+/// The largest value that is resent with each heartbeat. The limit keeps an idle cluster's traffic low.
+const HEARTBEAT_BYTES_MAX: usize = 128;
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     /// Reminds a follower of its acknowledgement if it lacks a slot that this covers. The leader
@@ -35,90 +37,77 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Resends the value that precedes each follower's next heartbeat. A value that is n times as
-    /// large as a heartbeat's allowance goes with every n-th heartbeat.
+    /// Resends the value that precedes each follower's next heartbeat.
     pub(super) fn resend_with_heartbeats(&mut self) {
-        let mut longest_period = 1;
         for peer in self.peers() {
-            let Role::Leader(leader) = &self.state.role else {
-                return;
-            };
-            let slot = leader.progress[peer].next - 1;
-            let Some(bytes @ ..=RESENT_BYTES_MAX) = self.resent_bytes(slot) else {
-                continue;
-            };
-            let period = bytes.div_ceil(BYTES_PER_HEARTBEAT).max(1);
-            longest_period = longest_period.max(period);
-            if (leader.paced_heartbeats + 1).is_multiple_of(period) {
-                self.resend_value(peer, slot);
-            }
-        }
-        // The count wraps around, so that a model has finitely many states.
-        if let Role::Leader(leader) = &mut self.state.role {
-            leader.paced_heartbeats = (leader.paced_heartbeats + 1) % longest_period;
-        }
-    }
-
-    /// Resends the last chosen value after an election. A large one waits for each follower's first
-    /// response, which shows whether the follower has that slot.
-    pub(super) fn resend_after_election(&mut self) {
-        let commit = self.state.commit;
-        if let Some(..=RESENT_BYTES_MAX) = self.resent_bytes(commit) {
-            for peer in self.peers() {
-                self.resend_value(peer, commit);
+            if let Role::Leader(leader) = &self.state.role {
+                self.resend_value(peer, leader.progress[peer].next - 1, HEARTBEAT_BYTES_MAX);
             }
         }
     }
 
-    /// Resends the last value that a follower has acknowledged without receiving it. Large values
-    /// delay writes on a slow link, so each follower gets at most one of them in a ballot.
+    /// Resends the last value that a follower has, or may have, without having received it.
     pub(super) fn resend_skipped(&mut self, to: ProcessId, slot: Slot) {
-        match self.resent_bytes(slot) {
-            Some(..=RESENT_BYTES_MAX) => self.resend_value(to, slot),
-            Some(_) => self.resend_once(to, slot),
-            None => {}
-        }
+        self.resend_value(to, slot, RESENT_BYTES_MAX);
     }
 
-    /// Handles a follower's acknowledgement of the slots up to `through`. Before its first one, the
-    /// follower may have missed the election, and heartbeats resend only a small value promptly.
-    #[inline]
-    pub(super) fn resend_at_first_response(&mut self, from: ProcessId, through: Slot) {
-        let slot = through.min(self.state.commit);
-        if let Role::Leader(leader) = &self.state.role
-            && leader.progress[from].matched == 0
-            && self.resent_bytes(slot) > Some(BYTES_PER_HEARTBEAT)
+    /// Whether [`Self::resend_skipped`] sends only a hint for this slot.
+    pub(super) fn is_too_large_to_resend(&self, slot: Slot) -> bool {
+        let value = self.comparable_value(slot);
+        value.is_some_and(|value| size::<M>(value) > RESENT_BYTES_MAX)
+    }
+
+    /// Requests the leader's value if its hint differs from that of the chosen value.
+    pub(super) fn on_hint(&mut self, from: ProcessId, ballot: Ballot, slot: Slot, hint: u64) {
+        let chosen = self.final_value(ballot, slot);
+        if self.protocol.extensions.rollback_checks && chosen.is_some_and(|it| hint_of(it) != hint)
         {
-            self.resend_once(from, slot);
+            let request = Message::Missing {
+                ballot,
+                after: probe::comparing(slot),
+                through: 0,
+                round: 0,
+            };
+            self.send(from, request);
         }
     }
 
-    fn resend_once(&mut self, to: ProcessId, slot: Slot) {
+    /// Sends a follower a value of any size, but only once in a ballot. If the follower's equal value
+    /// has another encoding, it repeats its request after each heartbeat.
+    pub(super) fn on_value_requested(&mut self, from: ProcessId, slot: Slot) {
         if let Role::Leader(leader) = &mut self.state.role
-            && !leader.compared.contains(to)
+            && !leader.compared.contains(from)
         {
-            leader.compared.insert(to);
-            self.resend_value(to, slot);
+            leader.compared.insert(from);
+            self.resend_value(from, slot, usize::MAX);
         }
     }
 
-    /// The size of the value in `slot`. `None` if it is compacted, or no values are resent.
-    fn resent_bytes(&self, slot: Slot) -> Option<usize> {
+    /// The value in `slot`, unless it is compacted, or no values are compared.
+    fn comparable_value(&self, slot: Slot) -> Option<&Entry<M::Command>> {
         if !self.protocol.extensions.rollback_checks {
             return None;
         }
-        self.state.log.value(slot).map(size::<M>)
+        self.state.log.value(slot)
     }
 
-    fn resend_value(&mut self, to: ProcessId, slot: Slot) {
+    /// Sends the value in `slot`, or its hint if it has more than `bytes_max` bytes.
+    fn resend_value(&mut self, to: ProcessId, slot: Slot, bytes_max: usize) {
+        let Some(value) = self.comparable_value(slot) else {
+            return;
+        };
         let ballot = self.state.promised;
-        let vote = self.state.log.runs().parts(slot, slot);
-        let entries: Entries<M::Command> = vote.map(|(_, batch)| batch).collect();
+        let (entries, hint) = if size::<M>(value) <= bytes_max {
+            let vote = self.state.log.runs().parts(slot, slot);
+            (vote.map(|(_, batch)| batch).collect(), 0)
+        } else {
+            (Entries::default(), hint_of(value))
+        };
         let probe = Message::Accept {
             ballot,
-            after: probe::resending(slot),
+            after: probe::comparing(slot),
             entries: entries.with_term(ballot),
-            commit: 0,
+            commit: hint,
             round: 0,
         };
         self.send(to, probe);

@@ -99,10 +99,7 @@ pub struct Leader<M: StateMachine> {
     pub unanswered: u16,
     /// The leadership transfer in progress, if any.
     pub transfer: Option<Transfer>,
-    /// With rollback checks: the heartbeats since the leader last resent a value that is too large
-    /// for each of them.
-    pub(super) paced_heartbeats: usize,
-    /// With rollback checks: the followers that have had their one resent value of any size.
+    /// With rollback checks: the followers that have requested a large value, and have been sent it.
     pub(super) compared: ProcessSet,
 }
 

@@ -17,14 +17,15 @@ pub(super) fn behind_chunks(chunks: u64) -> Index {
     KEEP_ALIVE - 1 - chunks
 }
 
-/// The index carried by a probe that resends the value in `slot`. Only such a probe has an entry.
-pub(crate) fn resending(slot: Index) -> Index {
+/// The index carried by a probe that lets a follower compare the value in `slot`.
+pub(crate) fn comparing(slot: Index) -> Index {
     NUMBER_MAX / 2 + slot
 }
 
-/// The inverse of [`resending`].
-pub(crate) fn resent_slot(index: Index) -> Option<Index> {
-    is_probe(index).then(|| index - NUMBER_MAX / 2)
+/// The inverse of [`comparing`]. These probes use the lower half of the reserved range.
+pub(crate) fn compared_slot(index: Index) -> Option<Index> {
+    let slot = index.checked_sub(NUMBER_MAX / 2)?;
+    (1..NUMBER_MAX / 4).contains(&slot).then_some(slot)
 }
 
 /// Whether an index is in the range reserved for probes, which no real entry reaches.
@@ -37,6 +38,9 @@ pub(crate) struct Purpose(pub Index);
 
 impl core::fmt::Display for Purpose {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        if let Some(slot) = compared_slot(self.0) {
+            return write!(f, "compare slot {slot}");
+        }
         match (KEEP_ALIVE - 1).checked_sub(self.0) {
             Some(chunks) => write!(f, "probe after {}", Counted(chunks, "chunk")),
             None => write!(f, "keep-alive"),

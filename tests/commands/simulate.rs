@@ -48,7 +48,7 @@ fn fixed_seeds_pass_and_have_the_same_traces_in_separate_processes() {
 
 #[test]
 fn a_seed_that_would_damage_both_the_mark_and_the_last_commit_passes() {
-    let [_, log] = simulate(0, "--protocol multi-paxos --seed 620 --log");
+    let [_, log] = simulate(0, "--protocol multi-paxos --seed 75 --log");
     assert!(log.contains("spared the mark"), "choose another seed");
 }
 

@@ -117,11 +117,22 @@ fn count_resent(cluster: &mut Servers, absent: Option<ProcessId>) -> usize {
 }
 
 #[test]
-fn an_equal_value_with_another_encoding_raises_no_alarm() {
-    let [mut first, mut second] = [1, 2].map(|spelling| common_history(spelling, SMALL));
-    first.expire(A, Timer::Heartbeat);
-    exchange((&mut first, A), (&mut second, B));
-    assert_eq!(alarm(&second, B), None);
+fn an_equal_value_with_another_encoding_raises_no_alarm_and_a_large_one_is_resent_only_once() {
+    for (bytes, expected) in [(SMALL, 10), (MEDIUM, 1), (LARGE, 1)] {
+        let [mut first, mut second] = [1, 2].map(|spelling| common_history(spelling, bytes));
+        let mut resent = 0;
+        for _ in 0..10 {
+            first.expire(A, Timer::Heartbeat);
+            while let Some(envelope) = first.in_flight.pop_front() {
+                if envelope.to == B {
+                    resent += usize::from(envelope.message.resent_value().is_some());
+                    second.deliver(envelope);
+                    second.in_flight.drain(..).for_each(|it| first.deliver(it));
+                }
+            }
+        }
+        assert_eq!((alarm(&second, B), resent), (None, expected), "{bytes}");
+    }
 }
 
 #[test]
@@ -160,48 +171,24 @@ fn a_server_that_returns_to_another_history_stops_whatever_the_size_of_the_value
 }
 
 #[test]
-fn heartbeats_repeat_the_comparison_for_a_follower_whose_acknowledgements_are_unchanged() {
-    for (bytes, heartbeats) in [(SMALL, 1), (MEDIUM, 256)] {
+fn a_heartbeat_reveals_a_conflict_to_a_follower_whose_acknowledgements_are_unchanged() {
+    for bytes in [SMALL, MEDIUM, LARGE] {
         let [mut first, mut second] = [(); 2].map(|()| common_history(0, bytes));
         write(&mut first, &[A, B, C], 0, 100, bytes);
         write(&mut second, &[A, B, C], 0, 200, bytes);
-        for _ in 0..heartbeats {
-            first.expire(A, Timer::Heartbeat);
-            exchange((&mut first, A), (&mut second, B));
-            if alarm(&second, B).is_some() {
-                break;
-            }
-        }
+        first.expire(A, Timer::Heartbeat);
+        exchange((&mut first, A), (&mut second, B));
         assert_eq!(alarm(&second, B), Some(Alarm::Contradicted { index: 2 }));
     }
 }
 
 #[test]
-fn an_idle_leader_resends_at_most_256_bytes_for_each_heartbeat() {
-    for bytes in [SMALL, 1000, MEDIUM, LARGE] {
+fn heartbeats_resend_only_small_values() {
+    for (bytes, expected) in [(128, 2), (129, 0)] {
         let mut cluster = common_history(0, bytes);
-        let mut resent = 0;
-        for _ in 0..1000 {
-            cluster.expire(A, Timer::Heartbeat);
-            resent += count_resent(&mut cluster, None) * bytes;
-        }
-        assert!(
-            resent <= 2 * 1000 * 256,
-            "{resent} bytes in values of {bytes}"
-        );
-    }
-}
-
-#[test]
-fn an_idle_leader_returns_to_an_earlier_state_so_that_its_model_is_finite() {
-    let mut cluster = common_history(0, 1000);
-    let mut states = Vec::new();
-    for _ in 0..12 {
         cluster.expire(A, Timer::Heartbeat);
-        cluster.settle();
-        states.push(cluster.state(A).unwrap().clone());
+        assert_eq!(count_resent(&mut cluster, None), expected, "{bytes} bytes");
     }
-    assert!(states[11] == states[7]);
 }
 
 #[test]
@@ -233,14 +220,14 @@ fn a_server_that_the_other_history_needs_for_its_quorum_stops_whatever_the_size_
 }
 
 #[test]
-fn a_new_leader_resends_a_large_value_only_once() {
-    let mut cluster = common_history(0, LARGE);
-    cluster.expire(C, Timer::Silence);
-    cluster.expire(B, Timer::Election);
-    let mut resent = count_resent(&mut cluster, Some(A));
-    for _ in 0..10 {
+fn a_failover_does_not_wait_for_a_large_value_to_be_resent() {
+    for (bytes, is_resent) in [(MEDIUM, true), (LARGE, false)] {
+        let mut cluster = common_history(0, bytes);
+        cluster.expire(C, Timer::Silence);
+        cluster.expire(B, Timer::Election);
+        let mut resent = count_resent(&mut cluster, Some(A));
         cluster.expire(B, Timer::Heartbeat);
         resent += count_resent(&mut cluster, Some(A));
+        assert_eq!(resent > 0, is_resent, "{bytes} bytes");
     }
-    assert_eq!(resent, 1);
 }
