@@ -67,7 +67,7 @@ fn a_peer_learns_of_a_reset_although_the_listener_keeps_its_socket_open() {
 
 #[test]
 fn a_replaced_log_is_recycled_once_a_full_disk_has_space_again() {
-    let [_, log] = simulate(0, "--protocol raft --seed 725 --log");
+    let [_, log] = simulate(0, "--protocol multi-paxos --seed 1319 --log");
     let postponed = "recycling the replaced log waits for free space";
     assert!(log.contains(postponed), "choose another seed");
 }
