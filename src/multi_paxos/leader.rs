@@ -34,7 +34,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             heard: ProcessSet::default(),
             unanswered: 0,
             transfer: None,
-            compared: ProcessSet::default(),
+            answered: ProcessSet::default(),
         });
         self.output(Output::Leads { term: ballot });
         for peer in self.peers() {
@@ -206,8 +206,13 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
                     self.send_entries(from);
                 }
             }
-            Message::Missing { after, .. } if let Some(slot) = probe::compared_slot(after) => {
-                self.on_value_requested(from, slot);
+            Message::Missing { after, through, .. }
+                if let Some(slot) = probe::compared_slot(after) =>
+            {
+                // A follower of 0.3.0 responds to every hint, but with its own last slot.
+                if through == after {
+                    self.on_value_requested(from, slot);
+                }
             }
             Message::Missing { after, .. } => {
                 self.remind(from, after);

@@ -61,7 +61,7 @@ pub enum Message<M: StateMachine> {
     },
     /// The acceptor has ignored an Accept whose entries would leave a gap. `after` echoes the
     /// Accept. `through` is the last slot that the acceptor can acknowledge. In response to the hash
-    /// of a value, this requests that value.
+    /// of a value, this requests that value if `through` equals `after`.
     Missing {
         ballot: Ballot,
         after: Slot,

@@ -166,9 +166,11 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
         match message {
             Message::RequestPreVote { .. } | Message::Fingerprint { .. } => {}
-            // `alarm_for` has already checked these.
+            // `alarm_for` has already checked these two.
             Message::Reminder { .. } => {}
-            Message::Accept { .. } if message.resent_value().is_some() => {}
+            Message::Accept { ballot, .. } if let Some((slot, value)) = message.resent_value() => {
+                self.on_resent_value(ballot, slot, value);
+            }
             Message::Accept { ballot, .. } if let Some((slot, hint)) = message.hint() => {
                 self.on_hint(from, ballot, slot, hint);
             }

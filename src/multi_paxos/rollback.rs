@@ -13,7 +13,7 @@
 
 use super::hint::hint_of;
 use super::{Ballot, Message, Phase, Role, Rules, ServerStep, Slot};
-use crate::protocol::ProcessId;
+use crate::protocol::{ProcessId, ProcessSet};
 use crate::replicated_log::{
     Alarm, Chunk, Entries, Entry, Output, Part, RESENT_BYTES_MAX, StateMachine, probe, size,
 };
@@ -39,6 +39,9 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
 
     /// Resends the value that precedes each follower's next heartbeat.
     pub(super) fn resend_with_heartbeats(&mut self) {
+        if let Role::Leader(leader) = &mut self.state.role {
+            leader.answered = ProcessSet::default();
+        }
         for peer in self.peers() {
             if let Role::Leader(leader) = &self.state.role {
                 self.resend_value(peer, leader.progress[peer].next - 1, HEARTBEAT_BYTES_MAX);
@@ -57,29 +60,46 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         value.is_some_and(|value| size::<M>(value) > RESENT_BYTES_MAX)
     }
 
-    /// Requests the leader's value if its hint differs from that of the chosen value.
+    /// Requests the leader's value if its hint differs from that of the chosen value. The follower
+    /// repeats this at each hint until the value arrives, because either message can be lost.
     pub(super) fn on_hint(&mut self, from: ProcessId, ballot: Ballot, slot: Slot, hint: u64) {
-        let chosen = self.final_value(ballot, slot);
-        if self.protocol.extensions.rollback_checks && chosen.is_some_and(|it| hint_of(it) != hint)
+        if !self.protocol.extensions.rollback_checks || self.state.compared == Some((ballot, slot))
         {
+            return;
+        }
+        let chosen = self.final_value(ballot, slot);
+        if chosen.is_some_and(|it| hint_of(it) != hint) {
             let request = Message::Missing {
                 ballot,
                 after: probe::comparing(slot),
-                through: 0,
+                through: probe::comparing(slot),
                 round: 0,
             };
             self.send(from, request);
         }
     }
 
-    /// Sends a follower a value of any size, but only once in a ballot. If the follower's equal value
-    /// has another encoding, it repeats its request after each heartbeat.
+    /// Sends a follower a value of any size, but only once between two heartbeats, because many
+    /// requests arrive together after a pause.
     pub(super) fn on_value_requested(&mut self, from: ProcessId, slot: Slot) {
         if let Role::Leader(leader) = &mut self.state.role
-            && !leader.compared.contains(from)
+            && !leader.answered.contains(from)
         {
-            leader.compared.insert(from);
+            leader.answered.insert(from);
             self.resend_value(from, slot, usize::MAX);
+        }
+    }
+
+    /// Remembers that a large value has raised no alarm. Its hint may still differ, if the two equal
+    /// values have different encodings.
+    pub(super) fn on_resent_value(
+        &mut self,
+        ballot: Ballot,
+        slot: Slot,
+        value: &Entry<M::Command>,
+    ) {
+        if size::<M>(value) > HEARTBEAT_BYTES_MAX && self.final_value(ballot, slot).is_some() {
+            self.state.compared = Some((ballot, slot));
         }
     }
 

@@ -40,6 +40,9 @@ pub struct State<M: StateMachine> {
     pub leaderless: u8,
     /// The alarm that has stopped the server, if any.
     pub alarm: Option<Alarm>,
+    /// With rollback checks: the ballot and the slot of the last large value that a leader has
+    /// resent, and that was equal to the chosen one.
+    pub(super) compared: Option<(Ballot, Slot)>,
 }
 
 /// A server's role as a proposer. In every role, the server is also an acceptor and a learner.
@@ -99,8 +102,8 @@ pub struct Leader<M: StateMachine> {
     pub unanswered: u16,
     /// The leadership transfer in progress, if any.
     pub transfer: Option<Transfer>,
-    /// With rollback checks: the followers that have requested a large value, and have been sent it.
-    pub(super) compared: ProcessSet,
+    /// With rollback checks: the followers that were sent a requested value since the last heartbeat.
+    pub(super) answered: ProcessSet,
 }
 
 impl<M: StateMachine> State<M> {

@@ -1,11 +1,14 @@
 //! After a failed sync, Linux returns data from its cache that is not on the disk. A restart must
 //! not rely on that data before it has made it durable.
 
+use std::sync::Arc;
+use std::sync::atomic::AtomicIsize;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::mpsc::channel;
 
 use quorate::two_phase_commit::{Record, TwoPhaseCommit};
 use quorate_node::key_value::{KeyValue, Protocol};
-use quorate_node::storage::{Batch, Blobs, Disk, ForgetfulDisk, Store, Survives};
+use quorate_node::storage::{BackendError, Batch, Blobs, Disk, ForgetfulDisk, Store, Survives};
 
 use crate::alone::{ME, node_on};
 use crate::drive::{Drive, in_both_formats};
@@ -144,5 +147,58 @@ async fn a_node_names_the_first_disk_error_although_another_writer_has_met_it() 
         let node = node_on(store, protocol, KeyValue::new(ME, Default::default())).await;
         let error = node.run(Default::default()).await.unwrap_err().to_string();
         assert!(error.contains("the sync has failed"), "{error}");
+    }
+}
+
+/// A disk on which one read fails.
+#[derive(Debug)]
+struct BadRead {
+    disk: ForgetfulDisk,
+    reads_before: Arc<AtomicIsize>,
+}
+
+impl Disk for BadRead {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
+        if self.reads_before.fetch_sub(1, Relaxed) == 0 {
+            return Err(std::io::Error::other("the read has failed").into());
+        }
+        self.disk.read(offset, out)
+    }
+
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
+        self.disk.write(offset, data)
+    }
+
+    fn len(&self) -> Result<u64, BackendError> {
+        self.disk.len()
+    }
+
+    fn set_len(&self, len: u64) -> Result<(), BackendError> {
+        self.disk.set_len(len)
+    }
+
+    fn sync_data(&self) -> Result<(), BackendError> {
+        self.disk.sync_data()
+    }
+}
+
+#[test]
+fn opening_a_store_names_the_disk_error_whichever_read_fails() {
+    let created = ForgetfulDisk::new();
+    let store = Store::create_on(created.clone(), &identity(), 0).unwrap();
+    store.close().unwrap();
+    for read in 0.. {
+        let reads_before = Arc::new(AtomicIsize::new(read));
+        let disk = BadRead {
+            disk: ForgetfulDisk::of(created.bytes()),
+            reads_before: reads_before.clone(),
+        };
+        let opened = Store::open_on(disk, &identity());
+        if reads_before.load(Relaxed) >= 0 {
+            assert!(opened.is_ok() && read > 3);
+            break;
+        }
+        let error = opened.unwrap_err().to_string();
+        assert!(error.contains("the read has failed"), "{read}: {error}");
     }
 }

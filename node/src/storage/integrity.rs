@@ -218,7 +218,7 @@ impl Disk for WatchedDisk {
     }
 
     fn len(&self) -> Result<u64, BackendError> {
-        self.disk.len()
+        self.disk.len().inspect_err(|it| self.note(it))
     }
 
     fn sync_data(&self) -> Result<(), BackendError> {

@@ -83,10 +83,13 @@ impl Store {
 
 /// Creates the tables that a store of record version 1 lacks.
 pub(super) fn add_missing_tables(database: &Database) -> Result<(), Error> {
-    if let Err(TableError::TableDoesNotExist(_)) = database.begin_read()?.open_table(BEGINS) {
-        let transaction = database.begin_write()?;
-        blobs::create_tables(&transaction)?;
-        transaction.commit()?;
+    match database.begin_read()?.open_table(BEGINS) {
+        Ok(_) => Ok(()),
+        Err(TableError::TableDoesNotExist(_)) => {
+            let transaction = database.begin_write()?;
+            blobs::create_tables(&transaction)?;
+            Ok(transaction.commit()?)
+        }
+        Err(error) => Err(error.into()),
     }
-    Ok(())
 }

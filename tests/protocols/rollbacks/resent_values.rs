@@ -183,6 +183,46 @@ fn a_heartbeat_reveals_a_conflict_to_a_follower_whose_acknowledgements_are_uncha
 }
 
 #[test]
+fn a_requested_value_that_is_lost_is_sent_again() {
+    let [mut first, mut second] = [(); 2].map(|()| common_history(0, LARGE));
+    write(&mut first, &[A, B, C], 0, 100, LARGE);
+    write(&mut second, &[A, B, C], 0, 200, LARGE);
+    first.expire(A, Timer::Heartbeat);
+    while let Some(envelope) = first.in_flight.pop_front() {
+        if envelope.to == B && envelope.message.resent_value().is_none() {
+            second.deliver(envelope);
+            second.in_flight.drain(..).for_each(|it| first.deliver(it));
+        }
+    }
+    assert_eq!(alarm(&second, B), None);
+
+    first.expire(A, Timer::Heartbeat);
+    exchange((&mut first, A), (&mut second, B));
+    assert_eq!(alarm(&second, B), Some(Alarm::Contradicted { index: 2 }));
+}
+
+#[test]
+fn a_follower_that_treats_a_hash_as_a_gap_is_not_sent_the_value() {
+    let mut cluster = common_history(0, LARGE);
+    cluster.expire(A, Timer::Heartbeat);
+    let mut reply = cluster.in_flight.pop_front().unwrap();
+    let Message::Accept { ballot, after, .. } = reply.message else {
+        panic!("no hash was sent");
+    };
+    assert!(is_probe(after));
+    // This is how 0.3.0 responds.
+    (reply.from, reply.to) = (reply.to, reply.from);
+    reply.message = Message::Missing {
+        ballot,
+        after,
+        through: 1,
+        round: 0,
+    };
+    cluster.deliver(reply);
+    assert_eq!(count_resent(&mut cluster, None), 0);
+}
+
+#[test]
 fn heartbeats_resend_only_small_values() {
     for (bytes, expected) in [(128, 2), (129, 0)] {
         let mut cluster = common_history(0, bytes);
