@@ -47,7 +47,6 @@ struct Failures {
     /// When the first one arrived or, if there are two, the second.
     since: Instant,
     are_two: bool,
-    is_reported: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -71,9 +70,18 @@ impl Unusable {
         let failures = Failures {
             since: now(),
             are_two: earlier.is_some(),
-            is_reported: false,
         };
         state.failures.insert(from, failures);
+        let period = state.period();
+        drop(state);
+        // Report this now, because the peer may begin every later connection with such a frame.
+        if failures.are_two {
+            alert(format_args!(
+                "node {} is ignored as a leader or a candidate for up to {period:.1?}, because this \
+                 node cannot decode its messages. Use a new variant only after all nodes are upgraded",
+                from.0
+            ));
+        }
     }
 
     pub(crate) fn on_event(&self, event: LogEvent) {
@@ -105,20 +113,7 @@ impl Unusable {
     pub(crate) fn admits(&self, from: ProcessId) -> bool {
         let mut state = lock(&self.0);
         state.forget_old_failures();
-        let period = state.period();
-        let Some(failures) = state.failures.get_mut(&from).filter(|it| it.are_two) else {
-            return true;
-        };
-        let is_reported = std::mem::replace(&mut failures.is_reported, true);
-        drop(state);
-        if !is_reported {
-            alert(format_args!(
-                "node {} is ignored as a leader or a candidate for up to {period:.1?}, because this \
-                 node cannot decode its messages. Use a new variant only after all nodes are upgraded",
-                from.0
-            ));
-        }
-        false
+        !state.failures.get(&from).is_some_and(|it| it.are_two)
     }
 }
 
