@@ -5,9 +5,9 @@ use std::fmt::{self, Write as _};
 use hashbrown::hash_table::Entry;
 use hashbrown::{DefaultHashBuilder, HashMap, HashTable};
 use itertools::Itertools;
-use serde::Deserialize;
-use serde::de::{self, DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
 use std::hash::BuildHasher;
+
+use crate::decimal::Decimal;
 
 /// One event of a history may have at most this many elements in all its collections together. This
 /// bounds memory use: each parsed element takes at least 32 bytes.
@@ -45,7 +45,7 @@ pub enum Datum {
     Nil,
     /// `true`, `false`.
     Bool(bool),
-    /// A whole number.
+    /// An integer that fits in 64 bits.
     Integer(i64),
     /// A string.
     Text(String),
@@ -53,7 +53,7 @@ pub enum Datum {
     Name(String),
     /// A vector, a list, an array or a set.
     List(Vec<Datum>),
-    /// Any other value, such as a map or a fraction, as EDN. Equal values have the same text.
+    /// Any other value, such as a map or another number, as EDN. Equal values have the same text.
     Other(String),
 }
 
@@ -69,9 +69,23 @@ impl Datum {
         Self::Other(text + "}")
     }
 
+    /// Builds a number of JSON, which has one type of number: `3.0` equals `3`.
+    pub(crate) fn json_number(number: &Decimal) -> Self {
+        let text = number.text();
+        text.parse().map_or(Self::Other(text), Self::Integer)
+    }
+
     /// Builds an EDN tagged element, such as `#uuid "..."`. `tag` must include the `#`.
     pub(crate) fn tagged(tag: &str, value: &Self) -> Self {
         Self::Other(format!("{tag} {}", AsEdn(value)))
+    }
+
+    pub(crate) fn is_number(&self) -> bool {
+        match self {
+            Self::Integer(_) => true,
+            Self::Other(text) => Decimal::parse_edn(text).is_ok(),
+            _ => false,
+        }
     }
 
     pub(crate) fn is_map(&self) -> bool {
@@ -113,79 +127,6 @@ impl fmt::Display for Datum {
                 f.write_str("]")
             }
         }
-    }
-}
-
-impl<'de> Deserialize<'de> for Datum {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        DatumVisitor(&mut Quota::default()).deserialize(deserializer)
-    }
-}
-
-pub(crate) struct DatumVisitor<'a>(pub &'a mut Quota);
-
-impl<'de> DeserializeSeed<'de> for DatumVisitor<'_> {
-    type Value = Datum;
-
-    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Datum, D::Error> {
-        deserializer.deserialize_any(self)
-    }
-}
-
-impl<'de> Visitor<'de> for DatumVisitor<'_> {
-    type Value = Datum;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a JSON value")
-    }
-
-    fn visit_unit<E: de::Error>(self) -> Result<Datum, E> {
-        Ok(Datum::Nil)
-    }
-
-    fn visit_bool<E: de::Error>(self, value: bool) -> Result<Datum, E> {
-        Ok(Datum::Bool(value))
-    }
-
-    fn visit_i64<E: de::Error>(self, value: i64) -> Result<Datum, E> {
-        Ok(Datum::Integer(value))
-    }
-
-    fn visit_u64<E: de::Error>(self, value: u64) -> Result<Datum, E> {
-        Ok(i64::try_from(value).map_or_else(|_| Datum::Other(value.to_string()), Datum::Integer))
-    }
-
-    fn visit_f64<E: de::Error>(self, value: f64) -> Result<Datum, E> {
-        // JSON has one type of number, so 3.0 equals 3.
-        match value.fract() == 0.0 && value.abs() < i64::MAX as f64 {
-            true => Ok(Datum::Integer(value as i64)),
-            false => Ok(Datum::Other(format!("{value:?}"))),
-        }
-    }
-
-    fn visit_str<E: de::Error>(self, value: &str) -> Result<Datum, E> {
-        Ok(Datum::Text(value.to_owned()))
-    }
-
-    fn visit_seq<A: SeqAccess<'de>>(self, mut values: A) -> Result<Datum, A::Error> {
-        let mut list = Vec::new();
-        while let Some(value) = values.next_element_seed(DatumVisitor(self.0))? {
-            list.push(self.0.count(value).map_err(de::Error::custom)?);
-        }
-        Ok(Datum::List(list))
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, mut object: A) -> Result<Datum, A::Error> {
-        let mut entries = Vec::new();
-        while let Some(key) = object.next_key()? {
-            let value = object.next_value_seed(DatumVisitor(self.0))?;
-            let [key, value] = [Datum::Text(key), value].map(|datum| self.0.count(datum));
-            entries.push((
-                key.map_err(de::Error::custom)?,
-                value.map_err(de::Error::custom)?,
-            ));
-        }
-        Ok(Datum::map(entries))
     }
 }
 

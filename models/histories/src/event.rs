@@ -64,6 +64,9 @@ impl TryFrom<Datum> for Process {
         match datum {
             Datum::Integer(number) => Ok(Self::Number(number)),
             Datum::Text(name) | Datum::Name(name) => Ok(Self::Name(name)),
+            number if number.is_number() => Err(format!(
+                "a process number must be a signed 64-bit integer, not {number}"
+            )),
             other => Err(format!("process must be a number or a name, not {other}")),
         }
     }

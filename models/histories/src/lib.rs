@@ -15,6 +15,7 @@ mod command;
 mod context;
 #[doc(hidden)]
 pub mod datum;
+mod decimal;
 mod event;
 pub mod files;
 mod history;

@@ -113,7 +113,9 @@ fn pair(argument: Datum) -> Result<(Datum, Datum), String> {
 fn number(datum: &Datum) -> Result<i64, String> {
     match datum {
         Datum::Integer(number) => Ok(*number),
-        other => Err(format!("a counter value must be an integer, not {other}")),
+        other => Err(format!(
+            "a counter value must be a signed 64-bit integer, not {other}"
+        )),
     }
 }
 

@@ -119,12 +119,12 @@ fn unsupported_and_damaged_encodings_are_named() {
     check(&text[..text.len() - 1], "").expect(2, "");
 }
 
-fn edn_value(value: &str) -> Datum {
+pub fn edn_value(value: &str) -> Datum {
     let event = format!("{{:process 0 :type :invoke :f :write :x {value} :value {value}}}");
     values(event).remove(0)
 }
 
-fn json_value(value: &str) -> Datum {
+pub fn json_value(value: &str) -> Datum {
     let event = format!(r#"{{"process": 0, "type": "invoke", "f": "write", "value": {value}}}"#);
     values(event).remove(0)
 }

@@ -10,6 +10,7 @@ use quorate::consistency::{Budget, Consistency};
 use quorate_histories::datum::Datum;
 use quorate_histories::files::{FileError, Numbered, events};
 use quorate_histories::{Finding, Reading, picture, read_live};
+use serde_json::Value;
 
 use crate::command::edn;
 use crate::formats::{SAMPLES, gzip, utf16};
@@ -18,7 +19,7 @@ pub fn trials() -> Vec<Trial> {
     trials![
         damaged_files_never_panic_and_read_the_same_in_any_chunks,
         our_edn_parser_agrees_with_an_independent_one,
-        the_fast_path_for_json_agrees_with_the_full_parser,
+        our_json_parser_agrees_with_an_independent_one,
     ]
 }
 
@@ -149,22 +150,48 @@ fn our_edn_parser_agrees_with_an_independent_one() {
     }
 }
 
-fn the_fast_path_for_json_agrees_with_the_full_parser() {
-    let fields =
-        r#""process": 10,"type":"ok","f":"read", "key":"é", "x":null,"value":922337203685477580}"#;
+/// Whether two values are equal once our numbers are rounded as `serde_json` rounds them.
+fn agrees(ours: &Datum, theirs: &Value) -> bool {
+    match (ours, theirs) {
+        (Datum::Nil, Value::Null) => true,
+        (Datum::Bool(ours), Value::Bool(theirs)) => ours == theirs,
+        (Datum::Text(ours), Value::String(theirs)) => ours == theirs,
+        (Datum::Integer(_) | Datum::Other(_), Value::Number(theirs)) => {
+            let ours: f64 = ours.to_string().parse().expect("it is a number");
+            let theirs = theirs.as_f64().expect("it is finite");
+            (ours - theirs).abs() <= 1e-14 * theirs.abs().max(f64::MIN_POSITIVE)
+        }
+        (Datum::List(ours), Value::Array(theirs)) => {
+            ours.len() == theirs.len() && ours.iter().zip(theirs).all(|(a, b)| agrees(a, b))
+        }
+        (Datum::Other(ours), Value::Object(_)) => ours.starts_with('{'),
+        _ => false,
+    }
+}
+
+fn our_json_parser_agrees_with_an_independent_one() {
+    let sample =
+        r#"[10, -0.50e+2,0, 1E-3, "é", "\u00e9\n", null,true, [[], false], {"a": {}, "": 1}]"#;
     for seed in seeds() {
         let random = &mut Rng::with_seed(seed);
-        let mut fields = fields.as_bytes().to_vec();
+        let mut value = sample.as_bytes().to_vec();
         for _ in 0..random.u8(..3) {
-            damage(random, &mut fields);
+            damage(random, &mut value);
         }
-        // A tab is white space that the fast path does not accept.
-        let [fast, full] =
-            [br#"{"y": 0,"#, b"{\"y\":\t0,"].map(|start| [start, &fields[..]].concat());
-        assert_eq!(
-            parsed(&fast, 1 << 16),
-            parsed(&full, 1 << 16),
-            "seed {seed}"
-        );
+        let value = String::from_utf8_lossy(&value);
+        let event = format!(r#"{{"process": 0, "type": "ok", "f": "read", "value": [{value}]}}"#);
+        let ours = parsed(event.as_bytes(), 1 << 16);
+        match serde_json::from_str::<Value>(&event) {
+            Ok(theirs) => {
+                match ours {
+                    Ok(ours) => assert!(agrees(&ours[0].1.value, &theirs["value"]), "{value}"),
+                    // `serde_json` rounds a tiny number to zero.
+                    Err(error) => assert!(error.message.contains("the exponent of"), "{value}"),
+                }
+            }
+            // A double cannot hold the number.
+            Err(error) if error.to_string().starts_with("number out of range") => {}
+            Err(_) => assert!(ours.is_err(), "{value}"),
+        }
     }
 }

@@ -18,6 +18,7 @@ mod guesses;
 mod interpretations;
 mod limits;
 mod minimising;
+mod numbers;
 mod workloads;
 
 use std::fmt::Write as _;
@@ -85,6 +86,7 @@ fn main() -> ExitCode {
     trials.extend(interpretations::trials());
     trials.extend(limits::trials());
     trials.extend(minimising::trials());
+    trials.extend(numbers::trials());
     trials.extend(workloads::trials());
     trials.extend(public_histories());
     libtest_mimic::run(&arguments, trials).exit_code()

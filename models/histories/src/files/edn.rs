@@ -7,12 +7,10 @@ use std::borrow::Cow;
 
 use itertools::Itertools;
 
-use super::parsed::{Parsed, Problem, Step, line_end};
+use super::parsed::{Parsed, Problem, Step, check_depth, line_end};
 use super::record::{Field, Fields};
 use crate::datum::{Datum, Quota};
-
-/// The limit on nested collections and tags, which bounds the parser's recursion.
-const NESTING_MAX: usize = 128;
+use crate::decimal::{Decimal, DecimalError};
 
 /// Parses the map or Clojure record at the start of `text`. Skips a form that begins with `#_`.
 pub(super) fn event<'a>(text: &'a str, fields: &mut Fields<'a>) -> Parsed {
@@ -96,10 +94,7 @@ impl<'a> Reader<'a> {
 
     /// Skips white space, comments and values commented out with `#_`. Returns the next byte.
     fn start(&mut self, depth: usize) -> Result<u8, Problem> {
-        if depth > NESTING_MAX {
-            let message = format!("values are nested more than {NESTING_MAX} levels deep");
-            return Err(Problem::Invalid(self.at, message));
-        }
+        check_depth(depth, self.at)?;
         loop {
             match self.peek(0)? {
                 b' ' | b',' | b'\t'..=b'\r' => self.at += 1,
@@ -154,7 +149,10 @@ impl<'a> Reader<'a> {
             b'"' => self.string().map(Datum::Text),
             b'\\' => self.character(),
             b'#' => self.dispatch(depth),
-            _ => self.token().map(atom),
+            _ => {
+                let from = self.at;
+                atom(self.token()?).map_err(|message| Problem::Invalid(from, message))
+            }
         }
     }
 
@@ -276,31 +274,38 @@ fn is_delimiter(byte: u8) -> bool {
     is_bracket || matches!(byte, b' ' | b'\t'..=b'\r' | b',' | b';' | b'"' | b'\\')
 }
 
-fn atom(token: &str) -> Datum {
-    match token.as_bytes() {
+fn atom(token: &str) -> Result<Datum, String> {
+    Ok(match token.as_bytes() {
         b"nil" => Datum::Nil,
         b"true" => Datum::Bool(true),
         b"false" => Datum::Bool(false),
-        [b'0'..=b'9', ..] | [b'+' | b'-', b'0'..=b'9', ..] => number(token),
+        [b'0'..=b'9', ..] | [b'+' | b'-', b'0'..=b'9', ..] => number(token)?,
         _ => Datum::Name(token.strip_prefix(':').unwrap_or(token).to_owned()),
-    }
+    })
 }
 
-/// Parses and normalises a number, so that equality works as in Clojure. `12N` equals `12` and
+/// Parses and normalises a number, without rounding it. As in Clojure, `12N` equals `12` and
 /// `1.50M` equals `1.5M`, but `3.0` does not equal `3`.
-fn number(token: &str) -> Datum {
+fn number(token: &str) -> Result<Datum, String> {
     let token = token.strip_prefix('+').unwrap_or(token);
-    let integer = token.strip_suffix('N').unwrap_or(token);
-    if let Ok(integer) = integer.parse() {
-        return Datum::Integer(integer);
+    let digits = token.strip_suffix('N').unwrap_or(token);
+    if let Ok(integer) = digits.parse() {
+        return Ok(Datum::Integer(integer));
     }
-    let is_integer = !integer.contains(|c: char| !c.is_ascii_digit() && c != '-');
-    Datum::Other(match (token.strip_suffix('M'), token.parse::<f64>()) {
-        _ if is_integer => integer.to_owned(),
-        (Some(decimal), _) if decimal.contains('.') && !decimal.contains(['e', 'E']) => {
-            format!("{}M", decimal.trim_end_matches('0').trim_end_matches('.'))
-        }
-        (None, Ok(float)) if float.is_finite() => format!("{float:?}"),
-        _ => token.to_owned(),
-    })
+    let decimal = match Decimal::parse_edn(digits) {
+        Ok(decimal) => decimal,
+        // Ratios and hexadecimal numbers are compared as they are written.
+        Err(DecimalError::Syntax) => return Ok(Datum::Other(token.to_owned())),
+        Err(DecimalError::Range(message)) => return Err(message),
+    };
+    let text = decimal.text();
+    Ok(Datum::Other(if digits.ends_with('M') {
+        text + "M"
+    } else if !digits.contains(['.', 'e', 'E']) {
+        decimal.text_without_exponent()
+    } else if text.contains(['.', 'e']) {
+        text
+    } else {
+        text + ".0"
+    }))
 }

@@ -23,6 +23,18 @@ pub(super) enum Step {
 
 pub(super) type Parsed = Result<Step, Problem>;
 
+/// The limit on nested collections and tags, which bounds a parser's recursion.
+const NESTING_MAX: usize = 128;
+
+/// Fails if the value at the byte offset `at` is nested too deeply.
+pub(super) fn check_depth(depth: usize, at: usize) -> Result<(), Problem> {
+    if depth > NESTING_MAX {
+        let message = format!("values are nested more than {NESTING_MAX} levels deep");
+        return Err(Problem::Invalid(at, message));
+    }
+    Ok(())
+}
+
 /// Returns the offset in `text` of the next CR or LF, searching from offset `from`. `is_last` means
 /// that no more input follows `text`, so the final line needs no terminator.
 pub(super) fn line_end(text: &str, from: usize, is_last: bool) -> Result<usize, Problem> {

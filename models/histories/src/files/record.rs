@@ -6,6 +6,7 @@ use std::num::NonZeroU32;
 
 use super::FileError;
 use crate::datum::Datum;
+use crate::decimal::{Decimal, PLACES_MAX};
 use crate::event::{Event, Function, Process};
 
 /// The maximum time of an event, in nanoseconds. It is far below `u64::MAX`, so that later
@@ -37,8 +38,8 @@ impl Place {
 pub(crate) struct Record {
     pub place: Place,
     pub event: Event,
-    /// The timestamp's fractional part, multiplied by 10^9. `event.time` has the integer part.
-    pub fraction: u32,
+    /// The timestamp's fractional part, multiplied by 10^38. `event.time` has the integer part.
+    pub fraction: u128,
     pub synonym: Option<Synonym>,
     /// Whether the event has `:final? true`, which Jepsen puts on the reads at the end of a test.
     pub is_final: bool,
@@ -156,28 +157,32 @@ fn word<'a>(field: &'a Option<Cow<'_, str>>, name: &str) -> Result<&'a str, Stri
     }
 }
 
-/// Parses a timestamp into `(integer part, billionths)`.
-fn time(datum: &Datum) -> Result<Option<(u64, u32)>, String> {
+/// Parses a timestamp into its integer part and its fraction, as [`Decimal::fixed_point`] does.
+fn time(datum: &Datum) -> Result<Option<(u64, u128)>, String> {
+    let refusal = |rule: fmt::Arguments<'_>| {
+        format!("time must {rule}; --ignore-times uses the order of the lines instead")
+    };
     let time = match datum {
         // Jepsen writes -1 for a missing time.
         Datum::Nil | Datum::Integer(-1) => return Ok(None),
-        Datum::Integer(time) => u64::try_from(*time).ok().map(|time| (time, 0)),
+        Datum::Integer(time @ 0..) => (time.unsigned_abs(), 0),
         // Some JSON writers quote large numbers.
-        Datum::Text(text) if let Ok(time) = text.parse() => Some((time, 0)),
-        Datum::Text(number) | Datum::Other(number) => {
-            let time = number.trim_end_matches('M').parse::<f64>().ok();
-            let time = time.filter(|time| *time >= 0.0);
-            time.map(|time| (time as u64, (time.fract() * 1e9).round() as u32))
+        Datum::Text(text) | Datum::Other(text)
+            if let Ok(time) = Decimal::parse_edn(text)
+                && !time.is_negative() =>
+        {
+            let too_precise = || refusal(format_args!("have at most {PLACES_MAX} decimal places"));
+            time.fixed_point().ok_or_else(too_precise)?
         }
-        _ => None,
+        _ => {
+            return Err(refusal(format_args!(
+                "be a non-negative number, not {datum}"
+            )));
+        }
     };
     match time {
-        Some((..=TIME_MAX, _)) => Ok(time),
-        Some(_) => Err(format!("time must be at most {TIME_MAX} nanoseconds")),
-        None => Err(format!(
-            "time must be a non-negative number, not {datum}; --ignore-times uses the order of \
-             the lines instead"
-        )),
+        (..=TIME_MAX, _) => Ok(Some(time)),
+        _ => Err(format!("time must be at most {TIME_MAX} nanoseconds")),
     }
 }
 

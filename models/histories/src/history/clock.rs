@@ -6,14 +6,14 @@ use crate::event::Process;
 use crate::files::FileError;
 use crate::files::record::{Place, Record};
 
-/// A timestamp: its integer part, and its fractional part in billionths.
-type Time = (u64, u32);
+/// A timestamp: its integer part, and its fractional part as in [`Record::fraction`].
+type Time = (u64, u128);
 
 const ADVICE: &str = "--ignore-times uses the order of the lines instead";
 
 struct Stamp {
     whole: u64,
-    fraction: u32,
+    fraction: u128,
     session: Session,
 }
 

@@ -265,15 +265,15 @@ pub(super) fn object(
                 return Ok(ObjectKind::Set);
             }
             Function::Add if event.kind == EventKind::Invoke => match &event.value {
-                Datum::Integer(_) | Datum::Nil => has_adds = true,
+                Datum::Nil => has_adds = true,
                 // `add 1.5` suggests a counter, not a set. Counters accept only integers, so the
                 // user will get a clear error.
-                Datum::Other(value) if value.parse::<f64>().is_ok() => has_adds = true,
+                value if value.is_number() => has_adds = true,
                 _ => return Ok(ObjectKind::Set),
             },
             Function::Read if event.kind == EventKind::Ok => {
                 let first = match &event.value {
-                    Datum::Integer(_) => &mut number,
+                    value if value.is_number() => &mut number,
                     Datum::List(elements) if elements.is_empty() => &mut empty_list,
                     Datum::List(_) => &mut list,
                     value if value.is_map() => &mut map,

@@ -15,6 +15,7 @@ use quorate::consistency::{
 };
 
 use crate::datum::{Data, Datum, DatumId};
+use crate::decimal::Decimal;
 use crate::files::edn;
 use crate::notation::Notation;
 
@@ -314,7 +315,9 @@ pub(super) fn as_in_json(datum: Datum) -> Datum {
     match datum {
         Datum::Name(name) => Datum::Text(name),
         Datum::List(values) => Datum::List(values.into_iter().map(as_in_json).collect()),
-        Datum::Other(text) => serde_json::from_str(&text).unwrap_or(Datum::Other(text)),
+        Datum::Other(text) if let Ok(number) = Decimal::parse_edn(&text) => {
+            Datum::json_number(&number)
+        }
         datum => datum,
     }
 }
