@@ -23,7 +23,7 @@ use quorate_checker::report::Outcome;
 use quorate_checker::svg::Svg;
 use serde::Serialize;
 
-use crate::history::ToldOperation;
+use crate::history::{ToldOperation, uses_real_time};
 use crate::picture;
 
 type Registers = Register<u32>;
@@ -109,7 +109,7 @@ pub fn witnesses(sizes: Sizes) -> Witnesses {
     let of_sessions = of_registers
         .iter()
         .copied()
-        .filter(|model| is_untimed(*model));
+        .filter(|model| !uses_real_time(*model));
     let of_sessions: Vec<Consistency> = of_sessions.collect();
     for size in 1..=sizes.untimed {
         for shape in untimed(size) {
@@ -167,14 +167,6 @@ fn access(at: (u32, u64, u64), object: u32, is_write: bool, value: u32) -> Call<
         false => (RegisterRequest::Read, RegisterResponse::Value(value)),
     };
     call::<Registers>(at, object, request, response)
-}
-
-/// Whether a model ignores real time.
-fn is_untimed(model: Consistency) -> bool {
-    !matches!(
-        model,
-        Consistency::Linearizable | Consistency::Regular(_) | Consistency::Safe(_)
-    )
 }
 
 fn tell_access(call: &Call<Registers>) -> String {

@@ -24,6 +24,7 @@ pub mod lattice;
 mod notation;
 #[doc(hidden)]
 pub mod picture;
+mod queue;
 mod text;
 mod workloads;
 

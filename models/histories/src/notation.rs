@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 
 use quorate::consistency::{
     Call, Counter, CounterRequest, CounterResponse, Map, MapRequest, MapResponse, MultiRegister,
-    Mutex, MutexRequest, MutexResponse, Part, Queue, QueueRequest, QueueResponse, Register,
+    Mutex, MutexRequest, MutexResponse, Part, QueueRequest, QueueResponse, Register,
     RegisterRequest, RegisterResponse, Set, SetRequest, SetResponse, Specification,
 };
 
 use crate::datum::{Data, Datum, DatumId};
 use crate::event::Function;
+use crate::queue::{self, DrainableQueue, Turn};
 
 /// How an object's operations are written in files.
 pub(crate) trait Notation: Specification + Sized {
@@ -68,6 +69,9 @@ pub(crate) trait Notation: Specification + Sized {
     fn ignore_nil_reads(_: &mut Call<Self>, _nil: DatumId) -> bool {
         false
     }
+
+    /// Makes a dequeue wait for its turn within a drain. Only a queue has drains.
+    fn set_turn(_: &mut Self::Request, _: Turn) {}
 
     /// Formats an operation for a report.
     fn tell(
@@ -517,7 +521,7 @@ impl Notation for Set<DatumId> {
     }
 }
 
-impl Notation for Queue<DatumId> {
+impl Notation for DrainableQueue {
     const NAME: &'static str = "queue";
 
     fn new(initial: Option<Datum>, _: &mut Data) -> Result<Self, String> {
@@ -531,11 +535,19 @@ impl Notation for Queue<DatumId> {
         argument: Datum,
         data: &mut Data,
     ) -> Result<Self::Request, String> {
-        match function {
-            Function::Enqueue => Ok(QueueRequest::Enqueue(data.id(argument))),
-            Function::Dequeue => Ok(QueueRequest::Dequeue),
-            other => unknown(Self::NAME, other),
-        }
+        let operation = match function {
+            Function::Enqueue => QueueRequest::Enqueue(data.id(argument)),
+            Function::Dequeue => QueueRequest::Dequeue,
+            other => return unknown(Self::NAME, other),
+        };
+        Ok(queue::Request {
+            operation,
+            turn: None,
+        })
+    }
+
+    fn set_turn(request: &mut Self::Request, turn: Turn) {
+        request.turn = Some(turn);
     }
 
     fn response(
@@ -544,7 +556,7 @@ impl Notation for Queue<DatumId> {
         result: Datum,
         data: &mut Data,
     ) -> Result<Self::Response, String> {
-        Ok(match (request, result) {
+        Ok(match (&request.operation, result) {
             (QueueRequest::Enqueue(_), _) => QueueResponse::Enqueued,
             (QueueRequest::Dequeue, Datum::Nil) => QueueResponse::Dequeued(None),
             (QueueRequest::Dequeue, element) => QueueResponse::Dequeued(Some(data.id(element))),
@@ -557,7 +569,7 @@ impl Notation for Queue<DatumId> {
         response: Option<&Self::Response>,
         data: &Data,
     ) -> String {
-        match (request, response) {
+        match (&request.operation, response) {
             (QueueRequest::Enqueue(element), _) => format!("enqueue {}", data.get(*element)),
             (QueueRequest::Dequeue, Some(QueueResponse::Dequeued(Some(element)))) => {
                 format!("dequeue {}", data.get(*element))

@@ -12,6 +12,7 @@ macro_rules! trials {
 
 mod command;
 mod directories;
+mod drains;
 mod formats;
 mod fuzz;
 mod guesses;
@@ -80,6 +81,7 @@ fn main() -> ExitCode {
         .with_ignored_flag(true),
     ];
     trials.extend(directories::trials());
+    trials.extend(drains::trials());
     trials.extend(formats::trials());
     trials.extend(fuzz::trials());
     trials.extend(guesses::trials());

@@ -254,7 +254,8 @@ fn a_drain_is_a_sequence_of_dequeues() {
     run("1 do drain nil -> [2 1]").expect(1, "dequeue 2");
     run("1 do drain nil -> [1]").expect(1, "dequeue nil");
     let concurrent = "0 do enqueue 3; 1 invoke drain nil; 2 do drain nil -> [2]; 1 ok drain [1 3]";
-    run(concurrent).expect(0, "its order is not checked");
+    run(concurrent).expect(0, "linearizable");
+    run(&concurrent.replace("[1 3]", "[3 1]")).expect(1, "not linearizable");
     run("1 lose drain nil").expect(2, "the outcome of this drain is unknown");
     run("1 invoke drain nil").expect(2, "the outcome of this drain is unknown");
 }

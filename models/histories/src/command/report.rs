@@ -175,9 +175,6 @@ impl<'a> Report<'a> {
             report.note(note);
         }
         if !matches!(question, Question::Workload(_)) {
-            if assumed.has_unordered_drains {
-                report.note("A drain overlaps other events, so its order is not checked.");
-            }
             let workloads = match kind {
                 "set" => "set, set-full, g-set or broadcast",
                 "counter" => "counter, g-counter or pn-counter",

@@ -45,6 +45,17 @@ pub(super) struct Order {
     pub ties: Vec<(Moment, Moment)>,
 }
 
+impl Order {
+    /// The first and last `Moment` of the tie that includes `moment`, if there is one.
+    pub fn tie(&self, moment: Moment) -> Option<(Moment, Moment)> {
+        let index = self.ties.partition_point(|(_, last)| *last < moment);
+        self.ties
+            .get(index)
+            .copied()
+            .filter(|(first, _)| *first <= moment)
+    }
+}
+
 impl Clock {
     /// Records an event, and returns its number, counted from 0.
     pub fn tick(&mut self, session: Session, record: &Record) -> Result<u64, String> {

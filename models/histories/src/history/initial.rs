@@ -11,13 +11,14 @@ use hashbrown::{HashMap, HashSet};
 use itertools::Itertools;
 use quorate::consistency::{
     Call, Counter, CounterRequest, CounterResponse, Map, MapResponse, Moment, MultiRegister, Mutex,
-    Object, Part, Queue, Register, RegisterRequest, RegisterResponse, Set,
+    Object, Part, Register, RegisterRequest, RegisterResponse, Set,
 };
 
 use crate::datum::{Data, Datum, DatumId};
 use crate::decimal::Decimal;
 use crate::files::edn;
 use crate::notation::Notation;
+use crate::queue::DrainableQueue;
 
 /// Maps a register's key to its initial value, which overrides the specification's default.
 pub(super) type OwnValues = BTreeMap<DatumId, DatumId>;
@@ -298,7 +299,7 @@ impl Initial for Counter {
 }
 
 impl Initial for Set<DatumId> {}
-impl Initial for Queue<DatumId> {}
+impl Initial for DrainableQueue {}
 impl Initial for Mutex {}
 
 /// Converts an EDN value so that it compares equal to its JSON form. JSON has only one number type,

@@ -132,6 +132,18 @@ pub trait FileHistory {
     fn check_workload(&self, workload: Workload) -> Result<Vec<Summary>, String>;
 }
 
+/// Whether a model depends on real time. The other models depend only on session order.
+pub(crate) fn uses_real_time(consistency: Consistency) -> bool {
+    matches!(
+        consistency,
+        Consistency::Linearizable
+            | Consistency::Regular(_)
+            | Consistency::Safe(_)
+            | Consistency::DeltaAtomic(_)
+            | Consistency::KAtomic(_)
+    )
+}
+
 /// A verdict on one object of a history, or on all objects.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Judgement {
@@ -199,8 +211,6 @@ pub struct Assumptions {
     /// Whether the file has any event. A fault injected by Jepsen's nemesis counts as an event.
     #[serde(skip)]
     pub has_events: bool,
-    #[serde(skip)]
-    pub has_unordered_drains: bool,
     /// Whether events with equal timestamps were treated as concurrent. Otherwise they keep their
     /// order in the file.
     #[serde(skip)]

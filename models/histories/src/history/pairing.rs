@@ -1,17 +1,18 @@
 //! Pairs each invocation with its completion to form an operation.
 
 use hashbrown::{HashMap, HashSet};
-use quorate::consistency::{Call, Moment, Object, Operation, Session};
+use quorate::consistency::{Call, Consistency, Moment, Object, Operation, Session};
 
 use super::clock::{Clock, Order};
 use super::guess::{CHOICE, Records};
-use super::{FailedCas, Reading};
+use super::{FailedCas, Reading, uses_real_time};
 use crate::context::Origin;
 use crate::datum::{Data, Datum, ELEMENTS_MAX};
 use crate::event::{EventKind, Function, Process};
 use crate::files::FileError;
 use crate::files::record::{Record, Synonym};
 use crate::notation::Notation;
+use crate::queue::Turn;
 
 /// The names that the history file uses for its client processes and objects. The checker replaces
 /// each name with an integer id, which is the name's index in these lists.
@@ -22,19 +23,70 @@ pub(super) struct Names {
 }
 
 /// The operations that did not fail, in the order of their invocations.
+///
+/// A `drain` empties a queue. It becomes one dequeue for each element, and a last dequeue that
+/// finds the queue empty.
 pub(super) struct Paired<S: Notation> {
+    /// The dequeues of a drain follow one another in the drain's session, as soon as the drain has
+    /// begun. Their session order is therefore exact, but their times are not.
     pub operations: Vec<Call<S>>,
+    /// The same operations with exact times, if another event overlaps some drain.
+    in_real_time: Option<Vec<Call<S>>>,
     pub origins: Vec<Origin>,
     pub names: Names,
-    /// The number of client processes in the file.
-    ///
-    /// `names.processes` may be longer. A `drain` operation empties a queue, and is checked as one
-    /// dequeue per element. Each of those dequeues may get a made-up process of its own.
+    /// The number of client processes in the file. `names.processes` may be longer, because the
+    /// dequeues in `in_real_time` have made-up processes.
     pub sessions: usize,
     pub order: Order,
-    /// True if another event occurs during some `drain` (an operation that empties a queue). The
-    /// order of the elements that such a drain returns is not checked.
-    pub has_unordered_drains: bool,
+}
+
+impl<S: Notation> Paired<S> {
+    /// The operations that are checked against `consistency`. An operation has the same index for
+    /// every model.
+    pub fn operations_for(&self, consistency: Consistency) -> &[Call<S>] {
+        match &self.in_real_time {
+            Some(operations) if uses_real_time(consistency) => operations,
+            _ => &self.operations,
+        }
+    }
+
+    /// Lets each dequeue of an overlapped drain last as long as the whole drain, because its order
+    /// relative to the other events is unknown. A [`Turn`] keeps it in order within the drain, and
+    /// a made-up process gives it a row in a picture.
+    fn overlap(&mut self, drain: &Drain) {
+        let ends = [drain.invoked, drain.returned];
+        let is_tied = ends.iter().any(|end| self.order.tie(*end).is_some());
+        if drain.elements == 0 || (drain.returned == drain.invoked + DRAIN_SPACING && !is_tied) {
+            return;
+        }
+        let operations = (self.in_real_time).get_or_insert_with(|| self.operations.clone());
+        let first = (self.operations).partition_point(|call| call.invoked < drain.invoked);
+        let processes = &mut self.names.processes;
+        for position in 0..=drain.elements {
+            let dequeue = &mut operations[first + position];
+            let is_last = position == drain.elements;
+            let turn = Turn {
+                drain: first,
+                position,
+                is_last,
+            };
+            S::set_turn(&mut dequeue.request, turn);
+            dequeue.invoked = drain.invoked;
+            dequeue.returned = Some(drain.returned);
+            if !is_last {
+                let name = format!("{}.{}", processes[dequeue.session as usize], position + 1);
+                dequeue.session = processes.len() as Session;
+                processes.push(Process::Name(name));
+            }
+        }
+    }
+}
+
+struct Drain {
+    invoked: Moment,
+    returned: Moment,
+    /// The number of elements that the drain removed.
+    elements: usize,
 }
 
 pub(super) fn pair<S: Notation>(
@@ -290,9 +342,7 @@ impl<S: Notation> Builder<'_, S> {
             *tie = (spacing * tie.0, spacing * tie.1);
         }
         self.mark_failed_reads();
-        let sessions = self.sessions.names.processes.len();
-        self.expand_drains();
-        let has_unordered_drains = self.sessions.names.processes.len() > sessions;
+        let drains = self.expand_drains();
         let (mut operations, mut origins) = (self.operations, self.sessions.origins);
         if !self.failed.is_empty() {
             let mut is_kept = vec![true; operations.len()];
@@ -307,14 +357,18 @@ impl<S: Notation> Builder<'_, S> {
             operations = indices.iter().map(|at| operations[*at].clone()).collect();
             origins = indices.iter().map(|at| origins[*at]).collect();
         }
-        Ok(Paired {
+        let mut paired = Paired {
             operations,
+            in_real_time: None,
             origins,
+            sessions: self.sessions.names.processes.len(),
             names: self.sessions.names,
-            sessions,
             order,
-            has_unordered_drains,
-        })
+        };
+        for drain in &drains {
+            paired.overlap(drain);
+        }
+        Ok(paired)
     }
 
     fn mark_failed_reads(&mut self) {
@@ -327,32 +381,28 @@ impl<S: Notation> Builder<'_, S> {
         }
     }
 
-    /// A `drain` operation empties a queue. Adds one dequeue for each element that a drain removed.
-    ///
-    /// If no other event occurs during the drain, the dequeues run one after another. Otherwise
-    /// their order relative to those events is unknown. Each dequeue then gets its own session, and
-    /// lasts as long as the whole drain.
-    fn expand_drains(&mut self) {
-        let Sessions { names, origins, .. } = &mut self.sessions;
+    /// Adds one dequeue for each element that a drain removed. These dequeues run one after
+    /// another, and the drain itself remains as the last one.
+    fn expand_drains(&mut self) -> Vec<Drain> {
+        let origins = &mut self.sessions.origins;
+        let mut drains = Vec::new();
         for (index, responses) in self.drained.drain(..) {
-            let drain = self.operations[index].clone();
-            let is_alone = drain.returned == Some(drain.invoked + DRAIN_SPACING);
-            for (number, response) in (1..).zip(responses) {
-                let mut dequeue = drain.clone();
+            let drain = &self.operations[index];
+            drains.push(Drain {
+                invoked: drain.invoked,
+                returned: drain.returned.expect("a drain with a result has returned"),
+                elements: responses.len(),
+            });
+            for response in responses {
+                let mut dequeue = self.operations[index].clone();
+                dequeue.returned = Some(dequeue.invoked + 1);
                 dequeue.response = Some(response);
-                if is_alone {
-                    dequeue.invoked = self.operations[index].invoked;
-                    dequeue.returned = Some(dequeue.invoked + 1);
-                    self.operations[index].invoked += 2;
-                } else {
-                    let name = format!("{}.{number}", names.processes[drain.session as usize]);
-                    dequeue.session = names.processes.len() as Session;
-                    names.processes.push(Process::Name(name));
-                }
+                self.operations[index].invoked += 2;
                 self.operations.push(dequeue);
                 origins.push(origins[index]);
             }
         }
+        drains
     }
 }
 

@@ -5,13 +5,14 @@ use std::io::BufRead;
 use std::sync::mpsc;
 use std::thread;
 
-use quorate::consistency::{Counter, Map, MultiRegister, Mutex, Queue, Register, Set};
+use quorate::consistency::{Counter, Map, MultiRegister, Mutex, Register, Set};
 
 use super::guess::{self, Keys, Records, Source};
 use super::typed::build;
 use super::{FileHistory, ObjectKind, Reading};
 use crate::datum::DatumId;
 use crate::files::{Description, FileError, Parser};
+use crate::queue::DrainableQueue;
 
 /// The number of events that the parsing thread sends at once.
 const BLOCK: usize = 1024;
@@ -93,7 +94,7 @@ fn history(reading: &Reading, source: Source<'_>) -> Result<Box<dyn FileHistory>
         ObjectKind::Map => build::<Map>,
         ObjectKind::Counter => build::<Counter>,
         ObjectKind::Set => build::<Set<DatumId>>,
-        ObjectKind::Queue => build::<Queue<DatumId>>,
+        ObjectKind::Queue => build::<DrainableQueue>,
         ObjectKind::Mutex => build::<Mutex>,
     };
     let mut history = build(&mut records, reading)?;

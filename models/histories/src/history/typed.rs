@@ -14,7 +14,7 @@ use super::initial::{self, Initial, OwnValues};
 use super::pairing::{Paired, pair};
 use super::{
     Assumptions, FileHistory, Finding, Hints, Judgement, Reading, Reason, ToldOperation,
-    WithoutNilReads,
+    WithoutNilReads, uses_real_time,
 };
 use crate::context::Origin;
 use crate::datum::{AsEdn, Data, Datum, DatumId};
@@ -119,7 +119,6 @@ pub(super) fn build<S: Initial + Workloads + 'static>(
         reordered: paired.order.is_reordered,
         notes,
         overlaps_ties: paired.order.is_sorted,
-        has_unordered_drains: paired.has_unordered_drains,
         ..Assumptions::default()
     };
     Ok(Box::new(Typed {
@@ -145,8 +144,13 @@ struct Part<'a, S: Initial> {
 impl<S: Initial> Typed<S> {
     /// A consistency model is local if each object can be checked separately, as with
     /// linearizability. Returns one part per object if `is_local`, and otherwise the whole history.
-    fn parts(&self, is_local: bool) -> Box<dyn Iterator<Item = Part<'_, S>> + '_> {
-        let (operations, origins) = (&self.paired.operations, &self.paired.origins);
+    /// `operations` must have the same indices as the history's operations.
+    fn parts<'a>(
+        &'a self,
+        operations: &'a [Call<S>],
+        is_local: bool,
+    ) -> Box<dyn Iterator<Item = Part<'a, S>> + 'a> {
+        let origins = &self.paired.origins;
         let objects = self.paired.names.objects.len();
         if !is_local || objects == 1 {
             let whole = Part {
@@ -166,6 +170,13 @@ impl<S: Initial> Typed<S> {
             operations: group.iter().map(|at| operations[*at].clone()).collect(),
             origins: group.iter().map(|at| origins[*at]).collect(),
         }))
+    }
+
+    fn parts_for(&self, consistency: Consistency) -> impl Iterator<Item = Part<'_, S>> {
+        self.parts(
+            self.paired.operations_for(consistency),
+            consistency.is_local(),
+        )
     }
 
     fn key(&self, object: Option<Object>) -> Option<String> {
@@ -239,14 +250,6 @@ impl<S: Initial> Typed<S> {
         consistency: Consistency,
         budget: Budget,
     ) -> Hints {
-        let uses_real_time = matches!(
-            consistency,
-            Consistency::Linearizable
-                | Consistency::Regular(_)
-                | Consistency::Safe(_)
-                | Consistency::DeltaAtomic(_)
-                | Consistency::KAtomic(_)
-        );
         let verdict = |specification: &S, operations: &[Call<S>]| {
             satisfies(consistency, specification, operations, budget).unwrap_or(None)
         };
@@ -264,9 +267,11 @@ impl<S: Initial> Typed<S> {
         });
         Hints {
             without_nil_reads,
-            ..self.hints_by(operations, uses_real_time, &|specification, operations| {
-                verdict(specification, operations) == Some(true)
-            })
+            ..self.hints_by(
+                operations,
+                uses_real_time(consistency),
+                &|specification, operations| verdict(specification, operations) == Some(true),
+            )
         }
     }
 
@@ -291,11 +296,7 @@ impl<S: Initial> Typed<S> {
     /// that never happened. If the widened history fails a check, the violation is real. If it
     /// passes, the real history may still be inconsistent.
     fn with_overlapping_ties(&self, operations: &[Call<S>]) -> Vec<Call<S>> {
-        let ties = &self.paired.order.ties;
-        let span = |moment| match ties.get(ties.partition_point(|(_, last)| *last < moment)) {
-            Some(tie) if tie.0 <= moment => *tie,
-            _ => (moment, moment),
-        };
+        let span = |moment| self.paired.order.tie(moment).unwrap_or((moment, moment));
         let mut operations = operations.to_vec();
         for call in &mut operations {
             call.invoked = span(call.invoked).0;
@@ -363,7 +364,7 @@ impl<S: Initial + Workloads> FileHistory for Typed<S> {
         budget: Budget,
     ) -> Result<Vec<Judgement>, Inapplicable> {
         let mut judgements = Vec::new();
-        for part in self.parts(consistency.is_local()) {
+        for part in self.parts_for(consistency) {
             judgements.push(self.judgement(&part, consistency, budget)?.0);
         }
         Ok(judgements)
@@ -374,7 +375,7 @@ impl<S: Initial + Workloads> FileHistory for Typed<S> {
         consistency: Consistency,
         budget: Budget,
     ) -> Result<Option<bool>, Inapplicable> {
-        let operations = &self.paired.operations;
+        let operations = self.paired.operations_for(consistency);
         satisfies(consistency, &self.specification, operations, budget)
     }
 
@@ -383,7 +384,8 @@ impl<S: Initial + Workloads> FileHistory for Typed<S> {
     }
 
     fn least_delta(&self, budget: Budget) -> Result<Least<u64>, Inapplicable> {
-        least_delta(&self.specification, &self.paired.operations, budget)
+        let operations = self.paired.operations_for(Consistency::DeltaAtomic(0));
+        least_delta(&self.specification, operations, budget)
     }
 
     fn least_k(&self, budget: Budget) -> Result<Least<u64>, Inapplicable> {
@@ -404,7 +406,7 @@ impl<S: Initial + Workloads> FileHistory for Typed<S> {
         budget: Budget,
         report: &mut dyn FnMut(Judgement, Hints),
     ) -> Result<(), Inapplicable> {
-        for part in self.parts(consistency.is_local()) {
+        for part in self.parts_for(consistency) {
             let (mut judgement, shown) = self.judgement(&part, consistency, budget)?;
             let hints = match judgement.finding {
                 Finding::Violated(_) => {
@@ -421,7 +423,12 @@ impl<S: Initial + Workloads> FileHistory for Typed<S> {
     }
 
     fn hints(&self, consistency: Consistency, budget: Budget) -> Hints {
-        self.hints_of(&self.paired.operations, &[], consistency, budget)
+        self.hints_of(
+            self.paired.operations_for(consistency),
+            &[],
+            consistency,
+            budget,
+        )
     }
 
     fn has_results(&self) -> bool {
@@ -438,7 +445,7 @@ impl<S: Initial + Workloads> FileHistory for Typed<S> {
             )?]);
         }
         let mut summaries = Vec::new();
-        for part in self.parts(true) {
+        for part in self.parts(&self.paired.operations, true) {
             let check = |specification: &S, operations: &[Call<S>]| {
                 specification.check(workload, operations, &part.origins, &self.data)
             };

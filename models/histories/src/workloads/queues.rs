@@ -3,11 +3,12 @@
 use std::iter::repeat_n;
 
 use hashbrown::HashMap;
-use quorate::consistency::{Call, Queue, QueueRequest, QueueResponse};
+use quorate::consistency::{Call, QueueRequest, QueueResponse};
 
 use super::{Summary, Workload, Workloads, listed};
 use crate::context::Origin;
 use crate::datum::{Data, DatumId};
+use crate::queue::DrainableQueue;
 
 /// How often one element was enqueued and dequeued.
 #[derive(Default)]
@@ -17,7 +18,7 @@ struct Element {
     dequeued: usize,
 }
 
-impl Workloads for Queue<DatumId> {
+impl Workloads for DrainableQueue {
     fn check(
         &self,
         _: Workload,
@@ -28,7 +29,7 @@ impl Workloads for Queue<DatumId> {
         let mut elements: HashMap<DatumId, Element> = HashMap::new();
         let (mut enqueues, mut dequeues, mut unknown_dequeues) = (0, 0, 0);
         for call in operations {
-            match (&call.request, &call.response) {
+            match (&call.request.operation, &call.response) {
                 (QueueRequest::Enqueue(id), response) => {
                     let element = elements.entry(*id).or_default();
                     element.attempted += 1;
