@@ -25,6 +25,7 @@ pub fn trials() -> Vec<Trial> {
         a_model_of_several_registers_suggests_a_value_for_each,
         a_read_may_have_its_key_only_in_its_completion,
         a_completion_with_another_key_names_the_flags,
+        a_keyed_cas_of_three_values_is_refused_with_a_form_that_works,
         a_history_without_effects_is_undecided_for_every_question,
         a_last_event_without_a_newline_may_have_been_cut_off,
     ]
@@ -309,6 +310,32 @@ fn a_completion_with_another_key_names_the_flags() {
     let register = edn("0 do read [nil nil]; 0 do write [1 2]; 0 do read [nil nil] -> [1 2]");
     check(&register, "").expect(2, "--no-keys");
     check(&register, "--no-keys --initial [nil,nil]").expect(0, "linearizable");
+}
+
+fn a_keyed_cas_of_three_values_is_refused_with_a_form_that_works() {
+    let advice = "write it as [key [expected new]] and use --keyed";
+    for events in [
+        "0 do cas CAS",
+        "0 do write [:x nil]; 0 do cas CAS",
+        "0 do read [:x nil]; 0 do cas CAS; 0 do read [:x nil] -> [:x 2]",
+        "0 do read nil -> [:x nil]; 0 do cas CAS",
+        "0 do get [:x nil]; 0 do cas [:x [nil 2]] -> CAS",
+    ] {
+        for flags in ["", "--keyed", "--no-keys"] {
+            check(edn(&events.replace("CAS", "[:x nil 2]")), flags).expect(2, advice);
+        }
+        let advised = edn(&events.replace("CAS", "[:x [nil 2]]"));
+        check(advised, "--keyed").expect(0, "x: linearizable");
+    }
+    let json = |value| {
+        let event = |kind| format!(r#"{{"process":0,"type":"{kind}","f":"cas","value":{value}}}"#);
+        event("invoke") + &event("ok")
+    };
+    check(json("[1, null, 2]"), "").expect(2, "as [key, [expected, new]] and use --keyed");
+    check(json("[1, [null, 2]]"), "--keyed").expect(0, "1: linearizable");
+    // The event already has a key, so a key in its value would not help.
+    let run = check(edn("0 do cas [1 2 3] :key :x"), "");
+    assert!(!run.expect(2, "[expected new], but has 3").says("--keyed"));
 }
 
 fn a_history_without_effects_is_undecided_for_every_question() {

@@ -111,6 +111,27 @@ fn is_keyed_cas(event: &Event) -> bool {
         })
 }
 
+/// Refuses `cas [key expected new]`, which neither `--keyed` nor `--no-keys` makes valid.
+fn refuse_flat_cas(record: &Record) -> Result<(), FileError> {
+    let event = &record.event;
+    let is_flat = event.function == Function::Cas
+        && matches!(event.kind, EventKind::Invoke | EventKind::Ok)
+        && event.key == Datum::Nil
+        && matches!(&event.value, Datum::List(values) if values.len() == 3);
+    if !is_flat {
+        return Ok(());
+    }
+    let form = if record.is_json {
+        "[key, [expected, new]]"
+    } else {
+        "[key [expected new]]"
+    };
+    Err(record.place.error(format_args!(
+        "cas requires two values, [expected new], but has 3; if the first is a key, write it as \
+         {form} and use --keyed"
+    )))
+}
+
 /// Infers whether the history's values are `[key value]` pairs.
 ///
 /// A write of a pair proves nothing, because a register may hold a pair. Only `read [key nil]`,
@@ -178,6 +199,7 @@ impl Keys {
     /// If the history has keys, splits the record's `[key value]` pair. Fails if the record
     /// contradicts the earlier records about whether there are keys.
     fn apply(&mut self, record: &mut Record) -> Result<(), FileError> {
+        refuse_flat_cas(record)?;
         let (place, event) = (record.place, &record.event);
         let is_invocation = event.kind == EventKind::Invoke;
         match self {
