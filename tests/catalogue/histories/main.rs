@@ -20,6 +20,7 @@ mod interpretations;
 mod limits;
 mod minimising;
 mod numbers;
+mod weaker_models;
 mod workloads;
 
 use std::fmt::Write as _;
@@ -89,6 +90,7 @@ fn main() -> ExitCode {
     trials.extend(limits::trials());
     trials.extend(minimising::trials());
     trials.extend(numbers::trials());
+    trials.extend(weaker_models::trials());
     trials.extend(workloads::trials());
     trials.extend(public_histories());
     libtest_mimic::run(&arguments, trials).exit_code()

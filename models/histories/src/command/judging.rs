@@ -10,7 +10,7 @@ use quorate_checker::cli::write_file;
 
 use super::inputs::Inputs;
 use super::question::Question;
-use super::report::{Models, Report};
+use super::report::{Models, NO_EFFECT, Report};
 use super::watch::{Message, Output};
 use super::{DELTA_ATOMIC, K_ATOMIC};
 use crate::files::FileError;
@@ -96,8 +96,8 @@ impl Judging {
         output.send(Message::Stage("reading".into()));
         let history = &*self.read(path)?;
         let file = path.to_string_lossy();
-        let report = Report::begin(&file, history, self.question, self.format, output);
         let budget = self.budget;
+        let report = Report::begin(&file, history, self.question, budget, self.format, output);
         let hints = |least: Least<u64>| match least {
             Least::None => history.hints(Consistency::Linearizable, budget),
             Least::Is(_) | Least::Undecided => Hints::default(),
@@ -151,7 +151,7 @@ impl Judging {
                 let summaries = history.check_workload(workload);
                 for mut summary in summaries.map_err(FileError::of_file)? {
                     if !history.has_results() {
-                        summary.undecided.get_or_insert("nothing took effect");
+                        summary.undecided.get_or_insert(NO_EFFECT);
                     }
                     report.workload(workload, &summary);
                 }
@@ -166,11 +166,13 @@ impl Judging {
         for model in Consistency::ALL {
             report.stage(model);
             // One consistency model can imply another, so earlier verdicts may already decide
-            // `model`. If `model` is defined only for registers, call `satisfies` anyway, to find
-            // out whether `model` applies to this history at all.
-            let holds = match models.implied(model) {
+            // `model`. If `model` is defined only for registers, call `satisfies` anyway, but
+            // without steps, to find out whether `model` applies to this history at all.
+            let implied = models.implied(model);
+            let budget = implied.map_or(self.budget, |_| Budget::new(0));
+            let holds = match implied {
                 Some(holds) if !model.is_of_registers() => Some(holds),
-                implied => match history.satisfies(model, self.budget) {
+                _ => match history.satisfies(model, budget) {
                     Ok(_) if !history.has_results() => None,
                     Ok(holds) => holds.or(implied),
                     Err(_) => continue,

@@ -3,7 +3,7 @@
 use std::fmt::Display;
 
 use itertools::Itertools;
-use quorate::consistency::{Consistency, Least};
+use quorate::consistency::{Budget, Consistency, Least};
 use quorate_checker::cli::Format;
 use quorate_checker::report::Outcome;
 use serde::{Serialize, Serializer};
@@ -12,7 +12,8 @@ use super::question::Question;
 use super::watch::{Message, Output};
 use crate::datum::AsEdn;
 use crate::history::{
-    Assumptions, FileHistory, Finding, Hints, Judgement, Reason, ToldOperation, WithoutNilReads,
+    Assumptions, DEPENDS_ON_TIES, FileHistory, Finding, Hints, Judgement, Reason, ToldOperation,
+    WithoutNilReads,
 };
 use crate::picture;
 use crate::text::{abridged, counted};
@@ -23,6 +24,9 @@ const SHOWN_MAX: usize = 24;
 
 /// The maximum length of a key or a value in the text report, in characters.
 const VALUE_MAX: usize = 200;
+
+/// The reason why a history without results is undecided.
+pub(super) const NO_EFFECT: &str = "nothing took effect";
 
 /// The verdicts of `--consistency all`.
 #[derive(Default)]
@@ -88,8 +92,10 @@ enum Answer<'a> {
     Judgement {
         consistency: String,
         verdict: &'static str,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        reason: Option<String>,
         #[serde(flatten)]
-        reason: Option<&'a Reason>,
+        evidence: Option<&'a Reason>,
         #[serde(skip_serializing_if = "Option::is_none")]
         violation: Option<&'a [ToldOperation]>,
     },
@@ -98,10 +104,15 @@ enum Answer<'a> {
         holding: Vec<&'static str>,
         violated: Vec<&'static str>,
         undecided: Vec<&'static str>,
+        /// The reason for each undecided model.
+        #[serde(serialize_with = "as_object", skip_serializing_if = "Vec::is_empty")]
+        reasons: Vec<(&'static str, String)>,
     },
     Least {
         consistency: &'static str,
         verdict: &'static str,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        reason: Option<String>,
         least: Option<u64>,
     },
     Workload {
@@ -133,9 +144,18 @@ fn verdict(holds: Option<bool>) -> &'static str {
     }
 }
 
+/// A verdict as text, followed by the reason if it is undecided.
+fn explained(holds: Option<bool>, reason: Option<&str>) -> String {
+    match reason {
+        Some(reason) => format!("{}, because {reason}", verdict(holds)),
+        None => verdict(holds).to_owned(),
+    }
+}
+
 pub(super) struct Report<'a> {
     file: &'a str,
     history: &'a dyn FileHistory,
+    budget: Budget,
     format: Format,
     output: &'a Output,
 }
@@ -147,12 +167,14 @@ impl<'a> Report<'a> {
         file: &'a str,
         history: &'a dyn FileHistory,
         question: Question,
+        budget: Budget,
         format: Format,
         output: &'a Output,
     ) -> Self {
         let report = Self {
             file,
             history,
+            budget,
             format,
             output,
         };
@@ -215,6 +237,15 @@ impl<'a> Report<'a> {
             Some(false) => Outcome::NotAsExpected,
             None => Outcome::NotExhausted,
         }));
+    }
+
+    /// Why the check of `model` reached no verdict.
+    fn reason(&self, model: Consistency) -> String {
+        if self.history.has_results() {
+            self.history.limit(model, self.budget)
+        } else {
+            NO_EFFECT.to_owned()
+        }
     }
 
     fn object_line(&self, object: Option<&str>, operations: usize, text: &str) {
@@ -290,15 +321,21 @@ impl<'a> Report<'a> {
         judgement: &Judgement,
         hints: &Hints,
     ) -> String {
-        let (holds, reason, violation) = match &judgement.finding {
-            Finding::Holds(reason) => (Some(true), Some(reason), None),
+        let (holds, evidence, violation) = match &judgement.finding {
+            Finding::Holds(evidence) => (Some(true), Some(evidence), None),
             Finding::Violated(operations) => (Some(false), None, Some(&operations[..])),
             Finding::Undecided => (None, None, None),
         };
-        let text = match holds {
-            Some(true) => consistency.to_string(),
-            Some(false) => format!("not {consistency}"),
-            None => format!("{consistency}: undecided"),
+        let reason = match holds {
+            Some(_) => None,
+            None if hints.depends_on_ties => Some(DEPENDS_ON_TIES.to_owned()),
+            None => Some(self.reason(consistency)),
+        };
+        let text = match (holds, evidence.and_then(|evidence| evidence.implied_by)) {
+            (Some(true), Some(stronger)) => format!("{consistency}, because it is {stronger}"),
+            (Some(true), None) => consistency.to_string(),
+            (Some(false), _) => format!("not {consistency}"),
+            (None, _) => format!("{consistency}: {}", explained(holds, reason.as_deref())),
         };
         let object = judgement.object.as_deref();
         self.outcome(holds);
@@ -310,6 +347,7 @@ impl<'a> Report<'a> {
             consistency: consistency.to_string(),
             verdict: verdict(holds),
             reason,
+            evidence,
             violation,
         };
         self.end((object, judgement.operations), answer, hints);
@@ -344,7 +382,9 @@ impl<'a> Report<'a> {
     /// Reports one verdict of `--consistency all`. In JSON format, the verdict goes to standard
     /// error, so that standard output has one line for each file.
     pub fn model(&self, model: Consistency, holds: Option<bool>) {
-        let (file, verdict) = (self.file, verdict(holds));
+        let file = self.file;
+        let reason = holds.is_none().then(|| self.reason(model));
+        let verdict = explained(holds, reason.as_deref());
         self.output.send(match self.format {
             Format::Table => Message::Line(format!("  {model}: {verdict}")),
             Format::Json => Message::Aside(format!("{file}: {model}: {verdict}")),
@@ -366,11 +406,14 @@ impl<'a> Report<'a> {
         if !undecided.is_empty() {
             self.paragraph(format!("  undecided: {}", undecided.join(", ")));
         }
+        let reasons = models.undecided.iter();
+        let reasons = reasons.map(|model| (model.name(), self.reason(*model)));
         let answer = Answer::Strongest {
             strongest,
             holding: names(&models.holding),
             violated: names(&models.violated),
             undecided,
+            reasons: reasons.collect(),
         };
         self.end((None, self.history.operations()), answer, hints);
     }
@@ -379,6 +422,8 @@ impl<'a> Report<'a> {
     /// Reports the smallest value of that parameter for which the history is consistent. `family`
     /// is the name of the consistency model.
     pub fn least(&self, family: &'static str, parameter: &str, least: Least<u64>, hints: &Hints) {
+        // Both models are checked by a search for a linearization.
+        let reason = (least == Least::Undecided).then(|| self.reason(Consistency::Linearizable));
         let (holds, least, text) = match least {
             Least::Is(least) => {
                 let text = format!("{family}: the smallest {parameter} is {least}");
@@ -388,13 +433,17 @@ impl<'a> Report<'a> {
                 let text = format!("not {family} for any {parameter}");
                 (Some(false), None, text)
             }
-            Least::Undecided => (None, None, format!("{family}: undecided")),
+            Least::Undecided => {
+                let text = format!("{family}: {}", explained(None, reason.as_deref()));
+                (None, None, text)
+            }
         };
         self.outcome(holds);
         self.line(format!("  {text}"));
         let answer = Answer::Least {
             consistency: family,
             verdict: verdict(holds),
+            reason,
             least,
         };
         self.end((None, self.history.operations()), answer, hints);
@@ -407,9 +456,7 @@ impl<'a> Report<'a> {
             (false, reason) => (None, reason),
         };
         let (object, workload) = (summary.object.as_deref(), workload.name());
-        let because = reason.map(|reason| format!(", because {reason}"));
-        let because = because.unwrap_or_default();
-        let text = format!("workload {workload}: {}{because}", verdict(holds));
+        let text = format!("workload {workload}: {}", explained(holds, reason));
         self.outcome(holds);
         self.object_line(object, summary.operations, &text);
         let counts = summary.counts.iter();

@@ -18,6 +18,9 @@ pub(crate) use crate::context::{Hints, WithoutNilReads};
 use crate::datum::Datum;
 use crate::workloads::{Summary, Workload};
 
+/// The reason for a verdict that a tie leaves undecided.
+pub(crate) const DEPENDS_ON_TIES: &str = "the verdict depends on events with the same time";
+
 /// The meaning of a compare-and-swap that failed.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, ValueEnum)]
 pub enum FailedCas {
@@ -67,6 +70,9 @@ pub trait FileHistory {
     /// separately, as linearizability can, the result has one judgement per object. Otherwise it
     /// has a single judgement for the whole history.
     ///
+    /// Linearizability implies every other model and is usually cheaper to check, so this method
+    /// tries it first, with a `budget` of its own.
+    ///
     /// # Errors
     ///
     /// If the model does not apply to these operations.
@@ -76,7 +82,7 @@ pub trait FileHistory {
         budget: Budget,
     ) -> Result<Vec<Judgement>, Inapplicable>;
 
-    /// Like [`judge`](Self::judge), but returns only the verdict, or `None` if it is undecided.
+    /// Runs the model's own check, and returns only the verdict, or `None` if it is undecided.
     ///
     /// # Errors
     ///
@@ -86,6 +92,10 @@ pub trait FileHistory {
         consistency: Consistency,
         budget: Budget,
     ) -> Result<Option<bool>, Inapplicable>;
+
+    /// The limit that ends a check of `consistency` if the check reaches no verdict, as a clause
+    /// that can follow "because".
+    fn limit(&self, consistency: Consistency, budget: Budget) -> String;
 
     /// Whether every event has a time in whole nanoseconds, which Δ-atomicity requires.
     fn has_times(&self) -> bool;
@@ -163,7 +173,7 @@ pub enum Finding {
     /// The history violates the consistency model. The listed operations are a counterexample: see
     /// [`quorate::consistency::Violation`].
     Violated(Vec<ToldOperation>),
-    /// The search exhausted its budget before it reached a verdict.
+    /// The check reached no verdict, usually because of [`FileHistory::limit`].
     Undecided,
 }
 
@@ -172,6 +182,10 @@ pub enum Finding {
 /// invocation.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Reason {
+    /// The name of the stronger model that was checked instead, if there is one. `orders` then has
+    /// the evidence for that model.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub implied_by: Option<&'static str>,
     /// Orderings of the operations that explain the observed results. Depending on the consistency
     /// model, there is one ordering for the whole history or one per session.
     pub orders: Vec<Vec<u64>>,

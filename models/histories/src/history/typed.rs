@@ -5,16 +5,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
 use quorate::consistency::{
-    Budget, Call, Consistency, Explanation, Inapplicable, Least, Object, Verdict, judge,
-    least_delta, least_k, satisfies,
+    Access, Budget, Call, Consistency, Explanation, Inapplicable, Least, Moment, Object, Verdict,
+    judge, least_delta, least_k, satisfies,
 };
 
 use super::guess::Records;
 use super::initial::{self, Initial, OwnValues};
 use super::pairing::{Paired, pair};
 use super::{
-    Assumptions, FileHistory, Finding, Hints, Judgement, Reading, Reason, ToldOperation,
-    WithoutNilReads, uses_real_time,
+    Assumptions, DEPENDS_ON_TIES, FileHistory, Finding, Hints, Judgement, Reading, Reason,
+    ToldOperation, WithoutNilReads, uses_real_time,
 };
 use crate::context::Origin;
 use crate::datum::{AsEdn, Data, Datum, DatumId};
@@ -37,6 +37,10 @@ const ISOLATION: &str = "Each txn is checked as one atomic operation, so lineari
     serializable. A system may claim only weaker isolation, such as read committed in Maelstrom's \
     txn-rw-register, and a violation here does not refute that. Elle checks isolation levels: \
     elle-cli --model rw-register --consistency-models read-committed FILE";
+
+/// The most operations that [`quorate::consistency`] accepts in its search for a causal order.
+/// Reads and writes of registers need no such search.
+const CAUSAL_SEARCH_MAX: usize = 64;
 
 pub(super) fn build<S: Initial + Workloads + 'static>(
     records: &mut Records<'_>,
@@ -141,6 +145,13 @@ struct Part<'a, S: Initial> {
     origins: Cow<'a, [Origin]>,
 }
 
+/// The earliest moment at which an operation can take effect in a linearization.
+struct Point {
+    moment: Moment,
+    /// The line of the operation's invocation.
+    line: u64,
+}
+
 impl<S: Initial> Typed<S> {
     /// A consistency model is local if each object can be checked separately, as with
     /// linearizability. Returns one part per object if `is_local`, and otherwise the whole history.
@@ -190,16 +201,18 @@ impl<S: Initial> Typed<S> {
         consistency: Consistency,
         budget: Budget,
     ) -> Result<(Judgement, Vec<Call<S>>), Inapplicable> {
-        let mut verdicts = judge(consistency, &self.specification, &part.operations, budget)?;
-        let (_, verdict) = verdicts.pop_first().expect("a part has operations");
         let mut shown = Vec::new();
-        let finding = match verdict {
-            Verdict::Holds(explanation) => Finding::Holds(reason(explanation, &part.origins)),
-            Verdict::Violated(violation) => {
-                shown = violation.operations;
-                Finding::Violated(self.told(&shown))
+        let finding = if let Some(reason) = self.implied(part, consistency, budget) {
+            Finding::Holds(reason)
+        } else {
+            match self.verdict(part, consistency, budget)? {
+                Verdict::Holds(explanation) => Finding::Holds(reason(explanation, &part.origins)),
+                Verdict::Violated(violation) => {
+                    shown = violation.operations;
+                    Finding::Violated(self.told(&shown))
+                }
+                Verdict::Undecided => Finding::Undecided,
             }
-            Verdict::Undecided => Finding::Undecided,
         };
         let judgement = Judgement {
             object: self.key(part.object),
@@ -207,6 +220,87 @@ impl<S: Initial> Typed<S> {
             finding,
         };
         Ok((judgement, shown))
+    }
+
+    fn verdict(
+        &self,
+        part: &Part<'_, S>,
+        consistency: Consistency,
+        budget: Budget,
+    ) -> Result<Verdict<S>, Inapplicable> {
+        let mut verdicts = judge(consistency, &self.specification, &part.operations, budget)?;
+        let (_, verdict) = verdicts.pop_first().expect("a part has operations");
+        Ok(verdict)
+    }
+
+    /// Shows that `part` satisfies a weaker model by showing that it is linearizable. Returns
+    /// `None` if that fails, or if the model does not apply to these operations.
+    fn implied(
+        &self,
+        part: &Part<'_, S>,
+        consistency: Consistency,
+        budget: Budget,
+    ) -> Option<Reason> {
+        let linearizable = Consistency::Linearizable;
+        let applies = !consistency.is_of_registers() || self.are_reads_and_writes(&part.operations);
+        if consistency == linearizable || !applies {
+            return None;
+        }
+        // The part is a single object if the model is local, and otherwise the whole history.
+        let mut points = Vec::new();
+        if part.object.is_some() {
+            points = self.linearization(part, budget)?;
+        } else {
+            for object in self.parts_for(linearizable) {
+                points.extend(self.linearization(&object, budget)?);
+            }
+        }
+        // The sort is stable, so each object keeps its order.
+        points.sort_by_key(|point| point.moment);
+        Some(Reason {
+            implied_by: Some(linearizable.name()),
+            orders: vec![points.iter().map(|point| point.line).collect()],
+            reads_from: Vec::new(),
+        })
+    }
+
+    /// Linearizes one object. Returns `None` if the check finds a violation or is undecided.
+    fn linearization(&self, object: &Part<'_, S>, budget: Budget) -> Option<Vec<Point>> {
+        let linearizable = Consistency::Linearizable;
+        // This check is cheaper than `verdict`, which would also minimise a violation.
+        if satisfies(
+            linearizable,
+            &self.specification,
+            &object.operations,
+            budget,
+        ) != Ok(Some(true))
+        {
+            return None;
+        }
+        let Ok(Verdict::Holds(explanation)) = self.verdict(object, linearizable, budget) else {
+            return None;
+        };
+        let mut points = Vec::new();
+        let mut moment = 0;
+        for index in explanation.orders.into_iter().flatten() {
+            moment = object.operations[index].invoked.max(moment);
+            let line = object.origins[index].line.into();
+            points.push(Point { moment, line });
+        }
+        Some(points)
+    }
+
+    /// Whether every operation is a read or a write of a register.
+    fn are_reads_and_writes(&self, operations: &[Call<S>]) -> bool {
+        self.specification.as_register().is_some_and(|register| {
+            operations.iter().all(|call| {
+                let access = register.access(&call.request, call.response.as_ref());
+                matches!(
+                    access,
+                    Some(Access::Read(_) | Access::Unread | Access::Write(_))
+                )
+            })
+        })
     }
 
     fn told(&self, calls: &[Call<S>]) -> Vec<ToldOperation> {
@@ -327,6 +421,7 @@ fn reason(explanation: Explanation, origins: &[Origin]) -> Reason {
     let reads_from = explanation.reads_from.into_iter();
     let reads_from = reads_from.map(|(read, write)| (line(read), write.map(line)));
     Reason {
+        implied_by: None,
         orders: explanation.orders.into_iter().map(lines).collect(),
         reads_from: reads_from.collect(),
     }
@@ -377,6 +472,25 @@ impl<S: Initial + Workloads> FileHistory for Typed<S> {
     ) -> Result<Option<bool>, Inapplicable> {
         let operations = self.paired.operations_for(consistency);
         satisfies(consistency, &self.specification, operations, budget)
+    }
+
+    fn limit(&self, consistency: Consistency, budget: Budget) -> String {
+        let operations = &self.paired.operations;
+        let is_causal = matches!(
+            consistency,
+            Consistency::Causal | Consistency::CausalConvergence | Consistency::CausalMemory
+        );
+        if is_causal
+            && operations.len() > CAUSAL_SEARCH_MAX
+            && !self.are_reads_and_writes(operations)
+        {
+            format!("the search for a causal order is limited to {CAUSAL_SEARCH_MAX} operations")
+        } else {
+            format!(
+                "the search needs more than {} steps (--steps)",
+                budget.steps
+            )
+        }
     }
 
     fn has_times(&self) -> bool {
@@ -457,7 +571,7 @@ impl<S: Initial + Workloads> FileHistory for Typed<S> {
             }
             if summary.hints.depends_on_ties && self.paired.order.is_sorted {
                 summary.anomalies.clear();
-                summary.undecided = Some("the verdict depends on events with the same time");
+                summary.undecided = Some(DEPENDS_ON_TIES);
             }
             summaries.push(Summary {
                 object: self.key(part.object),
