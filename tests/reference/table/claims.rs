@@ -1,0 +1,106 @@
+//! Draws the options of a check, and says which runs the check then claims to cover.
+
+use fastrand::Rng;
+use quorate_reference::{Case, Guard, Runs, Stabilisation, Timers, Transport};
+
+fn sometimes(random: &mut Rng) -> bool {
+    random.u8(..4) == 0
+}
+
+/// Every run of the `ActorModel`.
+pub fn all_runs(_: &mut Rng, case: &mut Case) -> Runs {
+    case.remove_durations();
+    Runs::Asynchronous
+}
+
+/// The runs before stabilisation, within the restrictions.
+pub fn early_runs(random: &mut Rng, _: &mut Case) -> Runs {
+    Runs::Stabilising(Stabilisation {
+        bound: sometimes(random).then_some(2),
+        postponed: Vec::from_iter(sometimes(random).then_some(1)),
+        ..Stabilisation::default()
+    })
+}
+
+fn stabilisation(random: &mut Rng, case: &Case, timers: Timers) -> Stabilisation {
+    let mut options = Stabilisation {
+        timers,
+        postponed: [vec![], vec![0], vec![1], vec![0, 1]][random.usize(..4)].clone(),
+        has_only_early_safety: sometimes(random),
+        held_back_by: sometimes(random).then(|| random.u8(..3)),
+        ..Stabilisation::default()
+    };
+    if case.crashes > 0 && random.bool() {
+        let first = if case.is_symmetric { 0 } else { 1 };
+        options.tolerated = (first..case.actors.len()).collect();
+    }
+    match random.u8(..12) {
+        0 => options.broken = vec![(0, 1)],
+        1 => options.broken = vec![(0, 1), (1, 0)],
+        2 => options.deaf = Some(1),
+        _ => {}
+    }
+    options
+}
+
+/// The runs that stabilise, and whose timers then take turns.
+pub fn runs_with_turns(random: &mut Rng, case: &mut Case) -> Runs {
+    case.remove_durations();
+    Runs::Stabilising(stabilisation(random, case, Timers::TakeTurns))
+}
+
+/// The runs that stabilise, and whose timers then have durations.
+pub fn runs_with_durations(random: &mut Rng, case: &mut Case) -> Runs {
+    let mut options = stabilisation(random, case, Timers::HaveDurations);
+    options.has_ordered_links = sometimes(random);
+    if sometimes(random) {
+        options.client = Some((3, case.requests_of(random.u8(..2))));
+    }
+    Runs::Stabilising(options)
+}
+
+/// The `ActorModel`'s own liveness properties are checked on runs that stabilise with all actors up.
+pub fn runs_with_all_up(random: &mut Rng, case: &mut Case) -> Runs {
+    let mut timers = Timers::HaveDurations;
+    if random.bool() {
+        case.remove_durations();
+        timers = Timers::TakeTurns;
+    }
+    Runs::Stabilising(Stabilisation {
+        tolerated: Vec::new(),
+        deaf: None,
+        ..stabilisation(random, case, timers)
+    })
+}
+
+/// The runs in which timers have durations from the start.
+pub fn timed_runs(random: &mut Rng, case: &mut Case) -> Runs {
+    Runs::Stabilising(Stabilisation {
+        postponed: Vec::new(),
+        has_only_early_safety: false,
+        ..stabilisation(random, case, Timers::FromStart)
+    })
+}
+
+fn guard(random: &mut Rng, case: &mut Case) -> Guard {
+    case.remove_durations();
+    if case.transport == Transport::Ordered {
+        case.transport = Transport::Unordered;
+    }
+    let has_client = case.actors.len() > 2 || sometimes(random);
+    Guard {
+        processes: case.actors.len() - usize::from(has_client && random.bool()),
+        crashes: case.crashes,
+        losses: case.is_lossy.into(),
+        is_without_recovery: random.bool(),
+        has_partition: sometimes(random),
+        early: sometimes(random).then(|| random.u8(..2)),
+        monitored: sometimes(random).then_some(0),
+        ..Guard::default()
+    }
+}
+
+/// The runs with accurate timeouts and counted faults.
+pub fn guarded_runs(random: &mut Rng, case: &mut Case) -> Runs {
+    Runs::Guarded(guard(random, case))
+}
