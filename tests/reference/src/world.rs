@@ -68,6 +68,8 @@ pub(crate) struct World {
     pub owed: Vec<Envelope<u8>>,
     /// The messages that have arrived, and may arrive again.
     pub arrived: BTreeSet<Envelope<u8>>,
+    /// Under a guard, the messages that arrive any number of times, or never.
+    pub requests: BTreeSet<Envelope<u8>>,
     pub is_stable: bool,
     /// Whether each link is a queue.
     pub is_fifo: bool,

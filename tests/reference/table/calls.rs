@@ -263,7 +263,15 @@ pub fn guarded(task: &Task) -> ModelCheck<Guarded> {
             *timer != 0 || owner == suspect || reachable.iter().all(|(id, _)| *id != suspect)
         });
     }
-    // OPTIONS
+    if options.repeats_requests {
+        guard = guard.repeat_requests();
+    }
+    if options.merges_equal_messages {
+        guard = guard.merge_equal_messages();
+    }
+    if options.erases_crashed_states {
+        guard = guard.erase_crashed_states();
+    }
     declared(ModelCheck::erased(task.case.model()), task).guarded(guard)
 }
 

@@ -96,6 +96,7 @@ fn guard(random: &mut Rng, case: &mut Case) -> Guard {
         has_partition: sometimes(random),
         early: sometimes(random).then(|| random.u8(..2)),
         monitored: sometimes(random).then_some(0),
+        repeats_requests: sometimes(random),
         ..Guard::default()
     }
 }
@@ -103,4 +104,14 @@ fn guard(random: &mut Rng, case: &mut Case) -> Guard {
 /// The runs with accurate timeouts and counted faults.
 pub fn guarded_runs(random: &mut Rng, case: &mut Case) -> Runs {
     Runs::Guarded(guard(random, case))
+}
+
+/// The runs of a guard that gives up equal messages, the states of crashed actors, or both.
+pub fn reduced_guarded_runs(random: &mut Rng, case: &mut Case) -> Runs {
+    let merges_equal_messages = !sometimes(random);
+    Runs::Guarded(Guard {
+        merges_equal_messages,
+        erases_crashed_states: !merges_equal_messages || random.bool(),
+        ..guard(random, case)
+    })
 }

@@ -259,12 +259,18 @@ fn symmetry_agrees_with_the_reference() {
             case
         },
         properties: &[SCOPED, STEPS, JOINT, CRASHED, DEADLOCK],
+        // The test of the declaration takes far longer than the search.
         check: |task| {
-            checked(
-                &declared(ModelCheck::new(task.case.model()), task).symmetry(),
-                task,
+            let check = declared(ModelCheck::new(task.case.model()), task).symmetry();
+            verdicts(
+                &check,
+                &Settings {
+                    states_max: 60,
+                    ..settings(task)
+                },
             )
         },
+        models: 10,
         coverage: Coverage::OwnProperties,
         ..FULL
     }
@@ -437,6 +443,16 @@ fn timed_from_start_agrees_with_the_reference() {
 #[test]
 fn the_guard_agrees_with_the_reference() {
     GUARDED.assert_laws();
+}
+
+#[test]
+fn the_reductions_of_the_guard_agree_with_the_reference() {
+    Row {
+        runs: claims::reduced_guarded_runs,
+        models: 40,
+        ..GUARDED
+    }
+    .assert_laws();
 }
 
 #[test]

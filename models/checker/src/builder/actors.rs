@@ -608,9 +608,9 @@ where
     /// under them. If it finds an asymmetry, it reports the asymmetry and restarts without
     /// symmetry.
     ///
-    /// Some predicates read all actors at once, such as liveness goals and `always` properties. In
-    /// a large search with more than six permutations, their symmetry is checked on only a sample
-    /// of the states. The report then says so.
+    /// Some predicates read all actors at once, such as liveness goals and `always` properties. They
+    /// are evaluated on every permutation of each state, so scoped [invariants](ModelCheck::invariant)
+    /// are much faster with many actors.
     ///
     /// # Panics
     ///

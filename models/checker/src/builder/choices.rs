@@ -10,7 +10,6 @@ use serde::Serialize;
 use crate::properties::Strength;
 use crate::reports::actors::OwnViews;
 use crate::search::actors::erased::Split;
-use crate::search::identities::Comparison;
 use crate::search::{FingerprintBits, Settings};
 
 #[derive(Args, Clone, Copy, Default, Serialize)]
@@ -196,7 +195,7 @@ impl Choices {
             settings.states_max = self.states_max.unwrap_or(settings.states_max);
         }
         if self.flags.trust_hash == Some(true) {
-            settings.comparison = Comparison::Never;
+            settings.trusts_hash = true;
         }
         settings.fails_fast |= self.fails_fast;
         settings.depth_max = self.flags.depth.unwrap_or(usize::MAX);

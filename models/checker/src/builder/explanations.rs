@@ -22,9 +22,9 @@ const LEAVES_BOUNDARY: &str = "No fair run within the boundary violates it, but 
                                the boundary before it reaches the goal.";
 const RETRIES: &str = "If retries fill the network, call `ModelCheck::partial_synchrony`. The \
                        boundary then limits only the runs before stabilisation.";
-const NEEDS_MEMORY: &str = "This search keeps whole states, to compare them with `==`. \
-                            `quorate_checker::actors` needs far less memory. So does --trust-hash, \
-                            but it may merge different states.";
+const NEEDS_MEMORY: &str = "This search compares states with `==`. `trust_hash` or --trust-hash true \
+                            needs far less memory, but may merge different states.";
+const INTERNS: &str = "`quorate_checker::actors` also needs far less memory, and merges none.";
 const NEEDS_DEPTH: &str = "No run within the depth bound decides it: raise or remove the bound.";
 const HAS_DURATIONS: &str = "This verdict assumes that timers take turns. Their durations are checked \
                              only without `timers_take_turns`.";
@@ -242,9 +242,7 @@ impl Explanation<'_> {
     }
 
     fn why_undecided(&self, report: &Report) -> &'static [&'static str] {
-        let keeps_states = self.check.has_fair_actors
-            && !self.choices.interns
-            && self.choices.flags.trust_hash != Some(true);
+        let keeps_states = !self.choices.interns && self.choices.flags.trust_hash != Some(true);
         match (report.stopped, self.checked.method) {
             (Some(Stop::Depth(_)), _) => &[NEEDS_DEPTH],
             (_, Method::Rounds | Method::Subsumption | Method::Timed) => &[],
@@ -252,7 +250,12 @@ impl Explanation<'_> {
                 Kind::Actors => &[LEAVES_BOUNDARY, RETRIES],
                 _ => &[LEAVES_BOUNDARY],
             },
-            (Some(Stop::Search(End::Memory)), Method::Full) if keeps_states => &[NEEDS_MEMORY],
+            (Some(Stop::Search(End::Memory)), Method::Full) if keeps_states => {
+                match self.check.kind {
+                    Kind::Actors => &[NEEDS_MEMORY, INTERNS],
+                    _ => &[NEEDS_MEMORY],
+                }
+            }
             _ => &[],
         }
     }

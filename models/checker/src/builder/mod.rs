@@ -235,12 +235,16 @@ impl<M: Checkable> ModelCheck<M> {
     ///
     /// # Panics
     ///
-    /// If another property has that name.
+    /// If another property has that name, or if [`guarded`](Self::guarded) has already been called.
     #[track_caller]
     pub fn deadlock_free(
         self,
         is_final: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static,
     ) -> Self {
+        assert!(
+            !self.check.is_guarded(),
+            "call `deadlock_free` before `guarded`"
+        );
         let progress = self.progresses.unwrap_or_else(deadlock::Progress::of_model);
         let is_final = Arc::new(is_final);
         let may_end = Arc::clone(&is_final);

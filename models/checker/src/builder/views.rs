@@ -111,8 +111,8 @@ impl Describer<'_> {
         let reads_only_history =
             !clauses.is_empty() && clauses.iter().all(|it| matches!(it, Clause::History(_)));
         let is_built_in = [NO_DEADLOCK, SYMMETRIC, DETERMINISTIC].contains(&name);
-        // A guard resets a crashed actor.
-        if reads_only_history || is_built_in || check.guarded.is_some() {
+        let is_erased = (check.guarded.as_ref()).is_some_and(|it| it.model.erases_crashed_states());
+        if reads_only_history || is_built_in || is_erased {
             return None;
         }
         let property = check.claimed.properties.iter().find(|it| it.name == name)?;

@@ -94,6 +94,10 @@ impl<M: Checkable> Declaration<M> {
         self.properties.push(property);
     }
 
+    pub fn is_guarded(&self) -> bool {
+        self.guarded_parts.is_some()
+    }
+
     pub fn erase(&self) -> Check {
         let mut check = (self.erase)(self);
         (check.scopes, check.default_strength) = (self.scopes.clone(), self.default_strength);

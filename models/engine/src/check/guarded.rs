@@ -5,13 +5,11 @@ use std::sync::Arc;
 use stateright::actor::{ActorModel, ActorModelState};
 
 use super::{Check, Declaration};
-use crate::properties::{Condition, Predicate, Property, SAME_STEPS};
+use crate::properties::{Condition, NO_DEADLOCK, Predicate, Property, SAME_STEPS};
 use crate::search::actors::erased::{
     ActorsState, Canonical, ErasedActors, Synchrony, erased_canonical,
 };
-use crate::search::actors::{
-    CheckableActor, Guard, Guarded, GuardedAction, GuardedState, History, Scopes,
-};
+use crate::search::actors::{CheckableActor, Guard, Guarded, GuardedState, History, Scopes};
 use crate::search::erased::ErasedState;
 use crate::search::quotient::{Quotient, Representative};
 
@@ -32,7 +30,8 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
             "a guard has its own fairness, and no symmetry"
         );
         let declared = self.erased_actors();
-        let model = Guarded::new(Arc::clone(&declared.model), guard);
+        let mut model = Guarded::new(Arc::clone(&declared.model), guard);
+        model.tracks_requests = declared.own.iter().any(|it| it.name == NO_DEADLOCK);
         of_guarded(model, &declared, self.scopes)
     }
 
@@ -67,6 +66,11 @@ fn quotient(
     canonical: Canonical<ActorsState>,
 ) -> Declaration<Quotient<Guarded>> {
     let mut model = Guarded::clone(&guarded.model);
+    // `canonical` cannot renumber the messages that have arrived.
+    assert!(
+        !model.duplicates() && !model.tracks_requests,
+        "a quotient has neither duplicates nor a check for deadlocks"
+    );
     model.canonical = Some(canonical);
     let model = Quotient::new(model, |model, state| {
         let canonical = model.canonical.as_ref().expect("it was just set");
@@ -99,7 +103,7 @@ fn quotient(
 fn lifted(property: &Property<ErasedActors>) -> Property<Guarded> {
     // A partition is no step of the actors.
     let of_partition = matches!(property.condition, Condition::EveryStep(_));
-    property.map::<Guarded>(
+    let mut lifted = property.map::<Guarded>(
         &|holds| {
             let holds = holds.clone();
             Predicate::new(Arc::new(move |guarded, state| {
@@ -108,9 +112,11 @@ fn lifted(property: &Property<ErasedActors>) -> Property<Guarded> {
         },
         &|holds| {
             let holds = holds.clone();
-            Predicate::new(Arc::new(move |guarded, from, action, to| match action {
-                GuardedAction::Actors(it) => holds(&guarded.model, &from.actors, it, &to.actors),
-                GuardedAction::Partition(_) => of_partition,
+            Predicate::new(Arc::new(move |guarded, from, action, to| {
+                match action.of_actors() {
+                    Some(it) => holds(&guarded.model, &from.actors, it, &to.actors),
+                    None => of_partition,
+                }
             }))
         },
         &|holds| {
@@ -119,7 +125,14 @@ fn lifted(property: &Property<ErasedActors>) -> Property<Guarded> {
                 holds(&guarded.model, &state.actors, case)
             }))
         },
-    )
+    );
+    // The guard removes steps, so a deadlock is a state without a step of the guarded model.
+    if let Some(is_final) = lifted.bound.clone().filter(|_| lifted.name == NO_DEADLOCK) {
+        lifted.condition = Condition::always(move |guarded: &Guarded, state| {
+            is_final(guarded, state) || guarded.can_progress(state)
+        });
+    }
+    lifted
 }
 
 /// The state of a guarded model, or of its quotient. `None` for any other model.

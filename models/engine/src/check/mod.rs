@@ -203,10 +203,11 @@ impl Check {
         let phased: Option<&State> = state.as_any().downcast_ref();
         let is_goal =
             (self.phases()).is_some_and(|it| it.liveness.iter().any(|it| it.name == name));
-        // A goal does not see the actors that stay down, and a guard resets a crashed actor.
+        let erases = (self.guarded.as_ref()).is_some_and(|it| it.model.erases_crashed_states());
+        // A goal does not see the actors that stay down, and a guard may reset a crashed actor.
         let is_hidden = |actor: usize| {
             is_goal && phased.is_some_and(|it| it.is_stable() && it.actors.crashed[actor])
-                || guarded_state(state).is_some_and(|it| it.actors.crashed[actor])
+                || erases && guarded_state(state).is_some_and(|it| it.actors.crashed[actor])
         };
         let Some((states, _)) = self.split(state) else {
             return Vec::new();

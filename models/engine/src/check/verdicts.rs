@@ -45,6 +45,9 @@ pub(super) fn conclude(task: &Task<'_>, method: Method, result: Reduced<ErasedMo
     checked.omit_deliveries_end();
     checked.apply_coverage(task);
     checked.apply_omitted_faults(task);
+    if let Some(why) = (task.check.guarded.as_ref()).and_then(|it| it.model.exceeded_cap()) {
+        checked.withdraw_passes(&why);
+    }
     checked.excuse_vacuity(task);
     if method.is_own_search()
         || task.settings.engine == Engine::Stateright && !checked.found.is_refused()
@@ -142,18 +145,24 @@ impl Checked {
              these faults up, call `ModelCheck::assume_no_transient_faults`.",
             faults.join(" and ")
         );
+        self.withdraw_passes(&why);
+    }
+
+    /// Leaves each property undecided that has neither an example nor a counterexample.
+    fn withdraw_passes(&mut self, why: &str) {
+        let is_exhausted = self.is_exhausted();
         for it in &mut self.found.verdicts {
             let rests_on_absence = match it.answer {
                 Answer::Holds => !it.property.condition.witness_is_example(),
                 Answer::Fails => it.witness.is_none(),
-                Answer::Undecided => false,
+                Answer::Undecided => is_exhausted && it.witness.is_none(),
             };
             if rests_on_absence {
                 let name = it.property.name;
                 leave_undecided(it);
                 it.witness = None;
                 self.facts.settled.retain(|it| it.measured.name != name);
-                self.facts.refuse(name, why.clone(), false);
+                self.facts.refuse(name, why.to_owned(), false);
             }
         }
     }

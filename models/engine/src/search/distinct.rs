@@ -70,10 +70,4 @@ impl<T: Clone + PartialEq> Distinct<T> {
             rank,
         }
     }
-
-    pub(crate) fn clear(&self) {
-        for shard in &self.shards {
-            *lock(shard) = HashMap::default();
-        }
-    }
 }

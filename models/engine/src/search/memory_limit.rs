@@ -61,12 +61,6 @@ impl MemoryLimit {
     pub fn of_address_space() -> Option<usize> {
         Ceilings::of_process().address_space()
     }
-
-    /// Returns `1 / divisor` of the memory that a search may use, in bytes.
-    pub fn share(bytes_max: usize, divisor: usize) -> usize {
-        let lowest = Ceilings::of_process().lowest();
-        bytes_max.min(lowest.map_or(usize::MAX, |ceiling| ceiling.usable())) / divisor
-    }
 }
 
 /// The resident bytes of the process, and the size of its address space.

@@ -31,10 +31,8 @@ pub type Representative<S> = Arc<dyn Fn(&S) -> S + Send + Sync>;
 /// model panics. If the model panics, two searches may report different runs that lead to a panic,
 /// but those runs have the same length.
 ///
-/// The search detects hash collisions by comparing states with `==`. It compares all states of an
-/// `ActorModel`. For other models, it stops comparing, and says so on standard error, if it has used
-/// a quarter of `settings.memory_max` without a collision.
-/// After a collision, thread timing may decide which counterexample is reported.
+/// The search detects hash collisions by comparing states with `==`. After a collision, thread timing
+/// may decide which counterexample is reported.
 ///
 /// # Panics
 ///

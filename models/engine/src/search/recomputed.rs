@@ -7,7 +7,6 @@
 
 use std::borrow::Cow;
 use std::hash::Hash;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use derive_where::derive_where;
@@ -42,8 +41,6 @@ pub struct Found<S> {
     pub identity: Identity,
     /// The table's own state, which equals the given one.
     pub state: Arc<S>,
-    /// Whether the table may need more memory than before.
-    pub has_grown: bool,
 }
 
 /// The maps are separate, so that the one which every step reads stays small enough for CPU caches.
@@ -61,19 +58,14 @@ pub struct Recomputed<'a, M: Model> {
     model: &'a M,
     shards: Vec<Mutex<Shard<M>>>,
     bits: FingerprintBits,
-    is_cleared: AtomicBool,
 }
 
 impl<'a, M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Recomputed<'a, M> {
-    /// The least memory that one state needs, in bytes.
-    pub(crate) const RECORD_BYTES: usize = size_of::<(Key, Origin<M::Action>)>();
-
     pub(crate) fn new(model: &'a M, bits: FingerprintBits) -> Self {
         Self {
             model,
             shards: (0..1 << SHARD_BITS).map(|_| Mutex::default()).collect(),
             bits,
-            is_cleared: AtomicBool::new(false),
         }
     }
 
@@ -89,12 +81,10 @@ impl<'a, M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Recomputed<'a
         origin: Option<Origin<&M::Action>>,
     ) -> Found<M::State> {
         let (mut fingerprint, mut rank) = (hash, 0);
-        let mut has_grown = false;
         let (is_new, shared) = loop {
             let key = key_of(fingerprint);
             let mut shard = self.shard(key);
             let known = shard.states.get(&key).cloned();
-            has_grown |= known.is_none();
             if known.is_none() && !shard.origins.contains_key(&key) {
                 // A nondeterministic model may fail to recompute a state, which looks like a
                 // collision. Never forget the second copy, or there could be ever more copies.
@@ -126,12 +116,11 @@ impl<'a, M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Recomputed<'a
         Found {
             identity,
             state: shared,
-            has_grown,
         }
     }
 
     /// Repeats the steps from the nearest ancestor that is not forgotten. Returns `None` if the
-    /// model is not deterministic, or if the table has been cleared.
+    /// model is not deterministic.
     ///
     /// The table keeps the result, and the ancestors that are 1, 2, 4, … steps before it. All
     /// ancestors could exceed the memory limit at once, and none would make the time quadratic.
@@ -167,16 +156,8 @@ impl<'a, M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Recomputed<'a
 
     pub(crate) fn forget(&self, key: Key) {
         let mut shard = self.shard(key);
-        // After `clear`, a late thread may insert known states again, so origins may form a cycle.
-        if shard.origins.contains_key(&key) && !self.is_cleared.load(Ordering::Relaxed) {
+        if shard.origins.contains_key(&key) {
             shard.states.remove(&key);
-        }
-    }
-
-    pub(crate) fn clear(&self) {
-        self.is_cleared.store(true, Ordering::Relaxed);
-        for shard in &self.shards {
-            *lock(shard) = Shard::default();
         }
     }
 }

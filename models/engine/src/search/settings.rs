@@ -7,7 +7,6 @@ use std::time::{Duration, Instant};
 
 use serde::Serialize;
 
-use super::identities::Comparison;
 use crate::properties::{End, Progress};
 use crate::tell;
 
@@ -104,8 +103,9 @@ pub struct Settings<'a> {
     /// panics (false).
     #[doc(hidden)]
     pub names_nondeterminism: bool,
+    /// Whether hashes alone identify states.
     #[doc(hidden)]
-    pub comparison: Comparison,
+    pub trusts_hash: bool,
     /// If true, a liveness property that is undecided because of the model's boundary gets a
     /// witness if a run can continue only beyond the boundary.
     #[doc(hidden)]
@@ -153,7 +153,7 @@ impl Default for Settings<'_> {
             stops_at_growth: false,
             finishes: None,
             names_nondeterminism: false,
-            comparison: Comparison::WhileMemoryLasts,
+            trusts_hash: false,
             ends_at_boundary: false,
             violations: None,
             phases: None,

@@ -29,7 +29,6 @@ use stateright::Model;
 
 use super::cardinality::HyperLogLog;
 use super::distinct::lock;
-use super::identities::Comparison;
 use super::monitor::{Monitor, REPORT_EVERY};
 use super::panics::{self, panic_message};
 use super::{Settings, Walks};
@@ -80,7 +79,7 @@ where
     let simulation = Simulation {
         kind,
         first_seed: settings.first_seed,
-        trusts_hash: settings.comparison == Comparison::Never,
+        trusts_hash: settings.trusts_hash,
         model,
         properties,
         walks,

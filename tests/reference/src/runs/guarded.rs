@@ -1,7 +1,7 @@
 //! The runs with accurate timeouts, from the table in the rustdoc of `guarded`.
 
 use itertools::Itertools;
-use stateright::actor::{Envelope, Id};
+use stateright::actor::Envelope;
 
 use super::{Class, Duty, Step};
 use crate::generator::{Case, OUTSIDER, Transport};
@@ -24,6 +24,8 @@ pub struct Guard {
     pub early: Option<u8>,
     /// Timer 0 of any other actor does not fire while its owner reaches this process.
     pub monitored: Option<usize>,
+    /// Whether the messages of clients that are actors are requests too.
+    pub repeats_requests: bool,
     /// Whether equal messages in flight count as one.
     pub merges_equal_messages: bool,
     /// Whether a crash resets an actor to its initial state.
@@ -31,11 +33,6 @@ pub struct Guard {
 }
 
 impl Guard {
-    /// The requests of a client that is no actor are never owed.
-    pub(super) fn begin(world: &mut World) {
-        world.owed.retain(|it| it.src != Id::from(OUTSIDER));
-    }
-
     pub(super) fn steps(&self, case: &Case, world: &World) -> Vec<Step> {
         let mut steps = self.steps_of_messages(case, world);
         let mut add = |event, duty| steps.push(Step::of_actor(case, world, event, duty));
@@ -100,10 +97,7 @@ impl Guard {
         for &envelope in &world.arrived {
             deliver(world, envelope, Duty::None);
         }
-        for &request in case
-            .requests
-            .iter()
-            .filter(|it| !world.arrived.contains(it))
+        for &request in world.requests.difference(&world.arrived)
         {
             if world.ignores(case, request) {
                 continue;
@@ -153,6 +147,9 @@ impl Guard {
             !is_gone && !self.separates(&before, envelope.src.into(), envelope.dst.into())
         };
         world.owed.retain(can_arrive);
+        let first_requester = if self.repeats_requests { self.processes } else { OUTSIDER };
+        let is_request = |it: &mut Envelope<u8>| usize::from(it.src) >= first_requester;
+        world.requests.extend(world.owed.extract_if(.., is_request));
         world.arrived.retain(can_arrive);
         if self.merges_equal_messages {
             world.owed.dedup();

@@ -65,10 +65,8 @@ impl Step {
 impl Runs {
     pub(crate) fn initial(&self, case: &Case) -> World {
         let mut world = World::initial(case);
-        match self {
-            Self::Asynchronous => {}
-            Self::Stabilising(stabilisation) => stabilisation.begin(case, &mut world),
-            Self::Guarded(_) => Guard::begin(&mut world),
+        if let Self::Stabilising(stabilisation) = self {
+            stabilisation.begin(case, &mut world);
         }
         self.tidy(case, &mut world);
         world

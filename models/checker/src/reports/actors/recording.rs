@@ -63,6 +63,7 @@ impl Recording {
         is_violation: bool,
         moments: &[Moment],
     ) -> RunReport {
+        let mut earlier_in_flight = 0;
         let read = |it: &Moment| {
             let mut state = State::read(&it.state);
             for (id, timer, expiry) in &it.timers {
@@ -70,10 +71,13 @@ impl Recording {
                     .expiries
                     .push((Text::read(timer), [*expiry; 2]));
             }
-            let removed = if state.in_flight.is_empty() {
+            let in_flight = it.state.network.len();
+            let removed = if std::mem::replace(&mut earlier_in_flight, in_flight) <= in_flight {
+                Removed::Nothing
+            } else if it.is_lossy {
                 Removed::All
             } else {
-                Removed::Nothing
+                Removed::Duplicates
             };
             let stabilises = Action::Stabilise(Vec::new(), removed, None);
             (

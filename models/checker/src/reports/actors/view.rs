@@ -73,7 +73,7 @@ impl OwnViews {
         read
     }
 
-    fn read_guarded(&self, processes: usize, state: &GuardedState) -> State {
+    fn read_guarded(&self, first_client: usize, state: &GuardedState) -> State {
         let undeliverable = state.undeliverable.iter().map(|it| Envelope {
             from: it.src.into(),
             to: it.dst.into(),
@@ -81,7 +81,7 @@ impl OwnViews {
         });
         State {
             undeliverable: undeliverable.sorted().collect(),
-            first_client: processes,
+            first_client,
             ..self.read(&state.actors)
         }
     }
@@ -162,23 +162,21 @@ impl ActorView<ErasedModel> {
     /// `None` unless the check's model is an `ActorModel`, or wraps one in partial synchrony or a guard.
     pub fn of(check: &Check, given: &[String], views: &OwnViews) -> Option<Self> {
         let plain = Self::new(&check.actor_model()?, given);
-        if let Some(guarded) = &check.guarded {
-            return Some(plain.guarded(guarded.model.processes(), views.clone()));
-        }
+        if let Some(guarded) = &check.guarded { return Some(plain.guarded(guarded.model.first_requester(), views.clone())); }
         Some(match check.phases() {
             Some(_) => plain.phased(views.clone()),
             None => plain,
         })
     }
 
-    fn guarded(self, processes: usize, views: OwnViews) -> Self {
-        let state = move |_: &ErasedModel, state: &ErasedState| {
-            views.read_guarded(processes, of_guard(state))
-        };
+    fn guarded(self, first_client: usize, views: OwnViews) -> Self {
+        let state = move |_: &ErasedModel, state: &ErasedState| views.read_guarded(first_client, of_guard(state));
         let reader = Reader::<ErasedModel>::untimed(Box::new(state), |action| match action
             .revealed::<GuardedAction>(
         ) {
-            GuardedAction::Actors(action) => Action::read(action),
+            GuardedAction::Actors(action) | GuardedAction::Duplicate(action) => {
+                Action::read(action)
+            }
             GuardedAction::Partition(apart) => {
                 Action::Partition(apart.iter().copied().map_into().collect())
             }

@@ -12,7 +12,6 @@ use crate::properties::{Checkable, Condition, Exploration, Fairness, Progress, P
 use crate::search::Settings;
 use crate::search::arrivals::{IGNORED_ADVICE, check_again};
 use crate::search::erased::{erased_exploration, erased_fairness, revealed_exploration};
-use crate::search::identities::Comparison;
 use crate::search::model_stepper::explore_model;
 
 mod checker;
@@ -55,7 +54,7 @@ pub trait Quorate: Checkable + Sized {
             states: 0,
             timeout: None,
             finish_when: HasDiscoveries::All,
-            comparison: Comparison::Always,
+            trusts_hash: false,
             ignores_cut_runs: false,
         }
     }
@@ -72,7 +71,7 @@ pub struct QuorateBuilder<M: Model> {
     states: usize,
     timeout: Option<Duration>,
     finish_when: HasDiscoveries,
-    comparison: Comparison,
+    trusts_hash: bool,
     ignores_cut_runs: bool,
 }
 
@@ -127,14 +126,14 @@ impl<M: Checkable> QuorateBuilder<M> {
     /// Merges states that have the same hash, as Stateright does. That saves time and memory, but
     /// **hides a state whose hash collides with another's.**
     pub fn trust_hash(mut self) -> Self {
-        self.comparison = Comparison::Never;
+        self.trusts_hash = true;
         self
     }
 
     /// Compares the states that have the same hash with `==`. This is the default, so the call only
     /// undoes [`trust_hash`](Self::trust_hash).
     pub fn compare_all(mut self) -> Self {
-        self.comparison = Comparison::Always;
+        self.trusts_hash = false;
         self
     }
 
@@ -171,7 +170,7 @@ impl<M: Checkable> QuorateBuilder<M> {
         self.skip_initial_goals();
         let rules = Rules {
             states_max: self.states,
-            trusts_hash: self.comparison == Comparison::Never,
+            trusts_hash: self.trusts_hash,
             ignores_cut_runs: self.ignores_cut_runs,
         };
         let declaration = self.declaration.clone();
@@ -218,7 +217,7 @@ impl<M: Checkable> QuorateBuilder<M> {
         settings.depth_max = self.depth.wrapping_sub(1);
         settings.generated_max = Some(self.states).filter(|it| *it > 0).unwrap_or(usize::MAX);
         settings.finishes = Some(&finishes);
-        settings.comparison = self.comparison;
+        settings.trusts_hash = self.trusts_hash;
         (settings.decides_within_boundary, settings.ends_at_boundary) = (true, true);
         let parts = (&*own.model, &own.properties[..], &fairness[..]);
         self.without_redelivery(explore_model(parts, None, &settings), &fairness, &settings)

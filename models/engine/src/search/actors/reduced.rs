@@ -4,7 +4,6 @@
 //! more messages in flight.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering::Relaxed;
 
 use itertools::Itertools;
 use stateright::actor::Network;
@@ -128,13 +127,10 @@ fn search(
     let why = match guarded(|| attempt(symmetric)) {
         result if group.order() == 1 => return result.map(|()| None),
         Ok(()) => {
-            let how = match group.is_sampled.load(Relaxed) {
-                true => {
-                    "checked in every step, but only on a sample of the states for goals and for properties without a scope"
-                }
-                false => "checked in every step and property",
-            };
-            return Ok(Some(format!("{} permutations, {how}", group.order())));
+            let order = group.order();
+            return Ok(Some(format!(
+                "{order} permutations, checked in every step and property"
+            )));
         }
         Err(why) if plan.rounds.is_some() && group.check().is_ok() => return Err(why),
         Err(why) => group.check().err().unwrap_or(why).0,

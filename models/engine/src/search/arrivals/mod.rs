@@ -15,7 +15,6 @@ use stateright::Model;
 
 use super::Settings;
 use super::erased::{ErasedAction, ErasedModel};
-use super::identities::Comparison;
 use super::model_stepper::explore_model;
 use crate::properties::validate::{Treated, treated, validate};
 use crate::properties::{
@@ -101,7 +100,7 @@ pub fn check_again(
     let mut settings = settings.clone();
     (settings.progress, settings.finishes, settings.stop_at) = (None, None, None);
     // A tracked state has the fingerprint of the model's state, which is unique.
-    settings.comparison = Comparison::Never;
+    settings.trusts_hash = true;
     if open.iter().all(is_eventually) {
         // Nothing that follows its goal matters to an `eventually`, so each gets a shorter search.
         for property in open {

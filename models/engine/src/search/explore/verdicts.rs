@@ -14,7 +14,6 @@ use crate::properties::{
 use crate::search::fingerprint::Fingerprint;
 use crate::search::graph::{KnownClasses, UNFAIR};
 use crate::search::growth::Growth;
-use crate::search::identities::Comparison;
 use crate::search::liveness::Lasso;
 use crate::search::visited::Number;
 
@@ -161,9 +160,12 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
         witness: Option<Run<M>>,
     ) -> Result<Option<Run<M>>, Diverged<M>> {
         // If a trusted `Hash` omits a counter, a cycle ends in a state that only hashes alike.
-        let is_same = |one: &M::State, other: &M::State| match self.search.settings.comparison {
-            Comparison::Never => (self.fingerprint)(one) == (self.fingerprint)(other),
-            _ => one == other,
+        let is_same = |one: &M::State, other: &M::State| {
+            if self.search.settings.trusts_hash {
+                (self.fingerprint)(one) == (self.fingerprint)(other)
+            } else {
+                one == other
+            }
         };
         let Some(Err(error)) = (witness.as_ref())
             .map(|run| validate_up_to(self.model, property, self.fairness, run, &is_same))

@@ -1,7 +1,6 @@
 //! Builds the group of permutations of interchangeable actors.
 
 use std::sync::OnceLock;
-use std::sync::atomic::AtomicBool;
 
 use foldhash::{HashMap, HashSet};
 use itertools::Itertools;
@@ -53,8 +52,6 @@ pub struct Group {
     pub renamed_swaps: Vec<Vec<usize>>,
     /// A description of the first symmetry violation found.
     fault: OnceLock<String>,
-    /// True if the checker verified the model's symmetry on only a sample of the states.
-    pub is_sampled: AtomicBool,
 }
 
 #[derive(Default)]
@@ -103,7 +100,6 @@ impl Group {
             swaps: Vec::new(),
             renamed_swaps: Vec::new(),
             fault: OnceLock::new(),
-            is_sampled: AtomicBool::new(false),
         };
         group.list_elements(actors);
         group.list_swaps();

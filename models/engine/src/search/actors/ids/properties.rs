@@ -281,12 +281,7 @@ impl Cache {
         }
         let fixed_by = self.fixing_tuple(tuple, down);
         let fixed_by = self.fixing_envelopes(fixed_by, envelopes);
-        let permutations = if own.0 {
-            self.compared(fixed_by)
-        } else {
-            self.permutations(fixed_by)
-        };
-        for &by in &permutations[1..] {
+        for &by in &self.permutations(fixed_by)[1..] {
             let envelopes = Vec::from_iter(
                 envelopes
                     .iter()
@@ -320,7 +315,7 @@ impl Cache {
             return own;
         }
         let fixed_by = self.fixing_tuple(running, &[]);
-        for &by in &self.compared(fixed_by)[1..] {
+        for &by in &self.permutations(fixed_by)[1..] {
             let image = self.tuple_image(running, by);
             let theirs = self.model.goals(locals(&image));
             self.comparisons.note(&locals(&image));

@@ -6,19 +6,17 @@
 //! * **Check:** [`Cache`] calls each function on every *image* (permuted copy) of its argument,
 //!   and checks that the result is permuted in the same way. It skips the permutations that only
 //!   repeat an image of both. `orbits.rs` checks the group action.
-//!   Functions that read a whole state may be checked only on a [sample](COMPARISONS_MAX) of
-//!   states. `ObsoleteMessages::check` covers the predicate that declares messages obsolete.
+//!   `ObsoleteMessages::check` covers the predicate that declares messages obsolete.
 
 use std::hash::Hash;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
-use std::sync::atomic::Ordering::Relaxed;
 
 use foldhash::HashSet;
 use smallvec::SmallVec;
 
 use super::Cache;
-use super::group::{IDENTITY, Permutation, Swaps};
+use super::group::{IDENTITY, Permutation};
 use super::table::Id;
 use super::terms::{Input, Outcome, Part, Record, locals};
 use crate::search::FingerprintBits::Bits128;
@@ -27,22 +25,12 @@ use crate::search::fingerprint::{Fingerprint, fingerprint};
 use crate::search::panics::{panic_message, raise_if_own};
 use crate::search::short::sort_short;
 
-/// To check that a model is symmetric, the search compares states with their permuted copies. After
-/// this many comparisons, it checks only one state in [`SAMPLE_EVERY`]. If there are at most
-/// [`ALWAYS_COMPARED_MAX`] permutations, it keeps checking every state. The verdict says when only
-/// a sample was checked.
-const COMPARISONS_MAX: usize = 1 << 22;
-const ALWAYS_COMPARED_MAX: usize = 6;
-const SAMPLE_EVERY: usize = 256;
-
 /// An actor's step, as `((local state, input), outcome)`.
 pub type KnownStep = ((Id, Input), Option<Arc<Outcome>>);
 
 /// A cache's comparisons of whole states.
 #[derive(Default)]
 pub struct Comparisons {
-    states: usize,
-    images: usize,
     /// The images that have been compared. A search after stabilisation meets many members of one
     /// orbit, and would otherwise compare the whole orbit for each of them.
     compared: HashSet<Fingerprint>,
@@ -63,24 +51,6 @@ impl Cache {
     pub fn is_closed(&mut self, envelopes: &[Id]) -> bool {
         let all = self.group.all_swaps();
         self.fixing_envelopes(all, envelopes) == all
-    }
-
-    /// To verify that the model is symmetric, the caller compares a state with permuted copies of
-    /// that state. This method returns the permutations to use, for a state that `fixed_by` leave
-    /// unchanged. A large search compares only a sample of its states, and gets only the identity
-    /// for the others.
-    pub(super) fn compared(&mut self, fixed_by: Swaps) -> Arc<[Permutation]> {
-        self.comparisons.states += 1;
-        let is_compared = self.group.order() <= ALWAYS_COMPARED_MAX
-            || self.comparisons.images < COMPARISONS_MAX
-            || self.comparisons.states.is_multiple_of(SAMPLE_EVERY);
-        if !is_compared {
-            self.group.is_sampled.store(true, Relaxed);
-            return self.permutations(self.group.all_swaps());
-        }
-        let permutations = self.permutations(fixed_by);
-        self.comparisons.images += permutations.len();
-        permutations
     }
 
     /// Permutes a step's outcome. Sorts the sent messages by link, so that comparisons ignore the

@@ -3,8 +3,9 @@
 use std::collections::hash_map::Entry;
 use std::hash::Hash;
 
-use stateright::actor::{Actor, ActorModelState, Envelope, Network};
+use stateright::actor::{Actor, ActorModel, ActorModelState, Command, Envelope, Id, Network, Out};
 
+use super::types::{CheckableActor, History};
 use crate::search::short::Short;
 
 pub fn send<M: Eq + Hash>(network: &mut Network<M>, it: Envelope<M>) {
@@ -74,4 +75,22 @@ pub fn in_flight<M: Clone + Eq + Ord + Hash>(network: &Network<M>) -> Vec<Envelo
             })
             .collect(),
     }
+}
+
+/// The messages in flight once all actors have started. The `ActorModel`'s own network may have lost
+/// their order, or merged equal ones.
+pub fn first_messages<A: CheckableActor, C, H: History>(
+    model: &ActorModel<A, C, H>,
+) -> Vec<Envelope<A::Msg>> {
+    let mut all = in_flight(&model.init_network);
+    for (src, actor) in (0..).map(Id::from).zip(&model.actors) {
+        let mut out = Out::new();
+        actor.on_start(src, &None, &mut out);
+        for command in out {
+            if let Command::Send(dst, msg) = command {
+                all.push(Envelope { src, dst, msg });
+            }
+        }
+    }
+    all
 }

@@ -187,19 +187,9 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// The initial messages of a model that is timed from its start. The `ActorModel`'s own network
-    /// may have lost their order, or merged equal ones.
+    /// The initial messages of a model that is timed from its start.
     pub(super) fn first_network(&self) -> Network<A::Msg> {
-        let mut all = network::in_flight(&self.model.init_network);
-        for (src, actor) in (0..).map(Id::from).zip(&self.model.actors) {
-            let mut out = Out::new();
-            actor.on_start(src, &None, &mut out);
-            for command in out {
-                if let Command::Send(dst, msg) = command {
-                    all.push(Envelope { src, dst, msg });
-                }
-            }
-        }
+        let all = network::first_messages(&self.model);
         match self.orders_links() {
             true => Network::new_ordered(all),
             false => Network::new_unordered_nonduplicating(all),

@@ -58,6 +58,8 @@ pub struct Moment {
     pub state: ActorsState,
     /// Each pending timer with its actor and its expiry.
     pub timers: Vec<(Id, Key, Duration)>,
+    /// Whether the network can lose messages.
+    pub is_lossy: bool,
 }
 
 /// What a run has done so far.

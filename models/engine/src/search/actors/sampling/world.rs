@@ -384,6 +384,7 @@ impl<'a> World<'a> {
                 action: action.map(|it| it()),
                 state: self.state.actors.clone(),
                 timers: timers.collect(),
+                is_lossy: self.model.is_lossy(),
             });
         }
         self.course.states += 1;
