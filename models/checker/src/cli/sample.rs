@@ -233,6 +233,11 @@ pub fn run(invocation: &Invocation, entry: &dyn Entry) -> Result<Outcome, UsageE
                     "Nothing unexpected was sampled. That is evidence, and no proof."
                 }
                 Outcome::NotAsExpected => "FAILED: --worst-run and --explore show the runs.",
+                Outcome::NotExhausted
+                    if report.stopped.is_none() && !report.has_checked_property() =>
+                {
+                    "UNDECIDED: the runs have checked no property."
+                }
                 Outcome::NotExhausted => {
                     "UNDECIDED: see --worst-run, or raise --runs, --horizon-ms or --time."
                 }

@@ -161,9 +161,16 @@ impl Simulated {
                     "No walk found an unexpected violation, which is evidence and no proof.";
                 return (Outcome::AsExpected, passed);
             }
-            Outcome::NotExhausted if report.properties.is_empty() => NOTHING_CHECKED,
+            Outcome::NotExhausted
+                if report.properties.is_empty() && report.unchecked.is_empty() =>
+            {
+                NOTHING_CHECKED
+            }
             Outcome::NotExhausted if report.states.unique == 0 => {
                 "UNDECIDED: no initial state is within the model's boundary."
+            }
+            Outcome::NotExhausted if !self.tally.has_checked_property() => {
+                "UNDECIDED: the walks have checked no property."
             }
             Outcome::NotExhausted => "UNDECIDED: a walk ended before its goal.",
         };

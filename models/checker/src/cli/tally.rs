@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::verdict::kind;
 use crate::families::built::Label;
 use crate::reports::report::{Outcome, PropertyReport, Report, Seeds, is_liveness};
 use crate::search::actors::{Walked, WalkedGoal};
@@ -99,8 +100,23 @@ impl Tally {
         others.map(|(name, count)| (*name, *count)).collect()
     }
 
-    /// The walks pass if they violate nothing and reach every goal. With a `demand`, each witness
-    /// must occur in that many walks, and an unreached goal is a failure rather than undecided.
+    /// Whether the walks have decided some property, or could have violated one.
+    pub fn has_checked_property(&self) -> bool {
+        let is_checked = |property: &PropertyReport| match kind(property) {
+            "reduction" => false,
+            _ if property.holds.is_some() => true,
+            _ if self.report.unchecked.contains(&property.name) => false,
+            "safety" => property.expected,
+            "witness" => !property.expected,
+            _ => false,
+        };
+        self.report.properties.iter().any(is_checked)
+            || (self.goals()).any(|(_, goal)| goal.reached + goal.unreached > 0)
+    }
+
+    /// The walks pass if they check some property, violate nothing and reach every goal. With a
+    /// `demand`, each witness must occur in that many walks, and an unreached goal is a failure
+    /// rather than undecided.
     pub fn outcome(&self, demand: Option<u64>) -> Outcome {
         let report = &self.report;
         let is_unreached = self.goals().any(|(_, goal)| goal.unreached > 0)
@@ -108,8 +124,7 @@ impl Tally {
         let shown = self.witnesses().map(|(_, walks)| walks);
         let mut shown = shown.chain(self.counts().into_iter().map(|(_, count)| count));
         let is_rare = shown.any(|walks| Some(walks) < demand);
-        let is_empty = report.states.unique == 0
-            || report.properties.is_empty() && report.unchecked.is_empty();
+        let is_empty = report.states.unique == 0 || !self.has_checked_property();
         if self.has_violation() || is_rare || is_unreached && demand.is_some() {
             Outcome::NotAsExpected
         } else if is_unreached || is_empty {

@@ -219,9 +219,9 @@ impl Distribution {
 
 impl SampleReport {
     /// The overall result. The check fails on a violated invariant, on a panic, or if too many runs
-    /// miss a deadline. A reachability property without a sampled example is not a failure.
+    /// miss a deadline. A reachability property without a sampled example is not a failure, but a
+    /// sample that has checked no other property is undecided.
     pub fn outcome(&self) -> Outcome {
-        let is_empty = self.distributions.is_empty() && self.observations.is_empty();
         let own = match self.panic.is_some()
             || self
                 .observations
@@ -229,13 +229,21 @@ impl SampleReport {
                 .any(|it| it.counterexample.is_some())
         {
             true => Outcome::NotAsExpected,
-            false if self.stopped.is_some() || is_empty => Outcome::NotExhausted,
+            false if self.stopped.is_some() || !self.has_checked_property() => {
+                Outcome::NotExhausted
+            }
             false => Outcome::AsExpected,
         };
         self.distributions
             .iter()
             .map(Distribution::outcome)
             .fold(own, Outcome::max)
+    }
+
+    /// Whether the runs have decided some property, or could have violated one.
+    pub(crate) fn has_checked_property(&self) -> bool {
+        let is_checked = |it: &Observation| it.seed.is_some() || it.is_witness != it.expected;
+        !self.distributions.is_empty() || self.observations.iter().any(is_checked)
     }
 
     /// Describes the sampling settings: the number of runs, the seed, the horizon and the delays.
