@@ -147,6 +147,10 @@ pub struct ModelCheck<M: Model> {
 
 impl<M: Checkable> ModelCheck<M> {
     /// Prepares a check of `model` with its own properties and the default fairness.
+    ///
+    /// # Panics
+    ///
+    /// If two of those properties have the same name.
     pub fn new(model: M) -> Self {
         Self::of(Declaration::new(model))
     }

@@ -1,7 +1,7 @@
 //! A type-erased interface for checking a model or a mutant, and for opening it in the Explorer.
 
 use super::request::{Request, run_model};
-use crate::properties::{Checkable, Claimed};
+use crate::properties::{Checkable, Claimed, refuse_shared_names};
 use crate::reports::exhibit::Exhibit;
 use crate::reports::listed::{MutantSummary, Named, UsageError};
 use crate::reports::report::{MutantReport, Report, RunReport};
@@ -74,6 +74,11 @@ pub fn shown_model<M: Checkable>(
     build: impl Fn() -> Claimed<M> + 'static,
     shows: impl Shows<M> + Copy,
 ) -> Box<dyn AnyModel> {
+    let build = move || {
+        let claimed = build();
+        refuse_shared_names(&claimed.properties);
+        claimed
+    };
     Box::new(Buildable { build, shows })
 }
 

@@ -13,6 +13,7 @@ use super::symmetry::is_symmetric;
 use super::{Check, GuardedParts, Kind, selected};
 use crate::properties::{
     Checkable, Claimed, Condition, Exploration, Fairness, NO_DEADLOCK, Parts, Property, Strength,
+    refuse_shared_names,
 };
 use crate::search::Settings;
 use crate::search::actors::erased::{self, ActorsState, Assumed, State, Synchrony};
@@ -69,8 +70,10 @@ impl<M: Checkable> Declaration<M> {
     }
 
     pub(super) fn erased_by(model: Arc<M>, erase: fn(&Self) -> Check) -> Self {
+        let properties = Vec::from_iter(model.properties().into_iter().map(imported));
+        refuse_shared_names(&properties);
         Self {
-            properties: model.properties().into_iter().map(imported).collect(),
+            properties,
             model,
             fairness: Vec::new(),
             default_strength: Some(Strength::Weak),
@@ -89,9 +92,8 @@ impl<M: Checkable> Declaration<M> {
     /// Adds a property, or panics if another has the same name.
     #[track_caller]
     pub fn add(&mut self, property: Property<M>) {
-        let is_new = self.properties.iter().all(|it| it.name != property.name);
-        assert!(is_new, "two properties are named {:?}", property.name);
         self.properties.push(property);
+        refuse_shared_names(&self.properties);
     }
 
     pub fn is_guarded(&self) -> bool {

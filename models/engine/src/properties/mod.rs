@@ -12,7 +12,7 @@ pub use property::{
     Claimed, ClassOf, Condition, DETERMINISTIC, Fairness, Parts, Property, SAME_STEPS, SYMMETRIC,
     Strength,
 };
-pub use property::{ClassNames, NO_DEADLOCK, classes_of};
+pub use property::{ClassNames, NO_DEADLOCK, classes_of, refuse_shared_names};
 pub use results::{
     Answer, End, Exploration, Memory, Panic, Progress, Run, Verdict, in_milliseconds,
 };

@@ -453,6 +453,15 @@ pub fn classes_of<M: Model>(fairness: &[Fairness<M>], model: &M, action: &M::Act
         .collect()
 }
 
+/// Panics if two properties have the same name, because a name identifies a verdict.
+#[track_caller]
+pub fn refuse_shared_names<M: Model>(properties: &[Property<M>]) {
+    for (at, Property { name, .. }) in properties.iter().enumerate() {
+        let is_new = properties[..at].iter().all(|it| it.name != *name);
+        assert!(is_new, "two properties are named {name:?}");
+    }
+}
+
 /// A model with its properties and fairness assumptions.
 #[derive(Debug)]
 pub struct Claimed<M: Model> {

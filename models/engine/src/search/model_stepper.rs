@@ -11,7 +11,9 @@ use super::fingerprint::{Fingerprint, fingerprint};
 use super::identities::{Held, Identities};
 use super::stepper::{Plane, Stepper, Successors, is_witness, is_witness_step};
 use super::{FingerprintBits, Settings};
-use crate::properties::{Condition, Exploration, Fairness, Parts, Property, classes_of};
+use crate::properties::{
+    Condition, Exploration, Fairness, Parts, Property, classes_of, refuse_shared_names,
+};
 
 /// The index of a candidate that has been dropped.
 const DROPPED: usize = u32::MAX as usize;
@@ -37,7 +39,8 @@ pub type Representative<S> = Arc<dyn Fn(&S) -> S + Send + Sync>;
 /// # Panics
 ///
 /// If the model is not deterministic: equal states must have equal actions and successors. Also if
-/// `settings.stop_at` names a property that is not in `properties`.
+/// `settings.stop_at` names a property that is not in `properties`, or if two properties have the
+/// same name.
 pub fn explore<M>(
     model: &M,
     properties: &[Property<M>],
@@ -49,6 +52,7 @@ where
     M::State: Clone + Hash + PartialEq + Send + Sync,
     M::Action: Clone + Send,
 {
+    refuse_shared_names(properties);
     explore_model((model, properties, fairness), None, settings)
 }
 

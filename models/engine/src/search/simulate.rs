@@ -34,7 +34,7 @@ use super::panics::{self, panic_message};
 use super::{Settings, Walks};
 use crate::properties::validate::validate;
 use crate::properties::{
-    Answer, End, Exploration, Memory, Panic, Progress, Property, Run, Verdict,
+    Answer, End, Exploration, Memory, Panic, Progress, Property, Run, Verdict, refuse_shared_names,
 };
 
 /// Each kind of action gets a random weight between 1 and `2^PREFERENCE`. No weight is zero, so
@@ -59,6 +59,7 @@ where
     M::State: Clone + Hash + PartialEq + Send + Sync,
     M::Action: Clone + PartialEq + Send,
 {
+    refuse_shared_names(properties);
     take_walks(model, properties, walks, variant, settings).0
 }
 

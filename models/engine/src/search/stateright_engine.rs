@@ -16,6 +16,7 @@ use super::panics::{self, panic_message};
 use super::{Engine, Settings};
 use crate::properties::{
     Condition, End, Exploration, Memory, Panic, Progress, Property, Run, Verdict,
+    refuse_shared_names,
 };
 
 /// How often to check for an interrupt, and for an exceeded time or memory limit.
@@ -34,7 +35,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(5);
 /// # Panics
 ///
 /// If the number of `Always` and `Sometimes` properties exceeds
-/// `PROPERTIES_MAX`.
+/// `PROPERTIES_MAX`, or if two properties have the same name.
 pub fn check_with_stateright<M>(
     model: M,
     properties: &[Property<M>],
@@ -45,6 +46,7 @@ where
     M::State: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
     M::Action: Clone + Debug + PartialEq + Send + Sync,
 {
+    refuse_shared_names(properties);
     let start = Instant::now();
     let model = AsStateright::new(model, properties);
     panics::watch();

@@ -136,9 +136,7 @@ impl<M: Checkable> QuorateChecker<M> {
     #[track_caller]
     fn verdict(&self, name: &str) -> (&Exploration<M>, &Verdict<M>) {
         let found = self.result();
-        // Stateright lets several properties share a name.
-        let named = found.verdicts.iter().filter(|it| it.property.name == name);
-        let Some(verdict) = named.max_by_key(|it| discovered(it).is_some()) else {
+        let Some(verdict) = found.verdict(name) else {
             panic!("there is no property {name:?}");
         };
         (found, verdict)

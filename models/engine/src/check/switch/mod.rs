@@ -46,6 +46,10 @@ use checker::{Found, Rules};
 /// "Switching from Stateright" in `docs/your-own/own-models.md` lists the differences.
 pub trait Quorate: Checkable + Sized {
     /// Prepares a check of the model's properties on one thread.
+    ///
+    /// # Panics
+    ///
+    /// If two properties have the same name.
     fn quorate(self) -> QuorateBuilder<Self> {
         QuorateBuilder {
             declaration: Declaration::new(self),
