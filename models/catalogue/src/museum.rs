@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::{Arg, ArgMatches, Command, value_parser};
 use quorate_actors::selection::Model;
 use quorate_checker::Settings;
-use quorate_checker::cli::{AddedCommand, Format, json, print};
+use quorate_checker::cli::{AddedCommand, Format, json, print, write_file};
 use quorate_checker::entry::UsageError;
 use quorate_checker::report::{MutantReport, Outcome};
 use serde::Serialize;
@@ -355,8 +355,7 @@ impl AddedCommand for MuseumCommand {
         }
         if let Some(path) = matches.get_one::<PathBuf>("markdown") {
             let page = format!("{PREFACE}{}\n{EPILOGUE}", rows.join("\n"));
-            let written = std::fs::write(path, page);
-            written.map_err(|error| UsageError(format!("{}: {error}", path.display())))?;
+            write_file(path, &page)?;
         }
         Ok(match all_are_found {
             true => Outcome::AsExpected,

@@ -17,7 +17,7 @@ use quorate::consistency::{
     Budget, Call, Consistency, MultiRegister, Part, Register, RegisterRequest, RegisterResponse,
     Specification, satisfies,
 };
-use quorate_checker::cli::{AddedCommand, Format, json, paragraph, print};
+use quorate_checker::cli::{AddedCommand, Format, json, paragraph, print, write_file};
 use quorate_checker::entry::UsageError;
 use quorate_checker::report::Outcome;
 use quorate_checker::svg::Svg;
@@ -421,8 +421,7 @@ impl AddedCommand for LatticeCommand {
             }
         }
         if let Some(path) = matches.get_one::<std::path::PathBuf>("svg") {
-            let written = std::fs::write(path, svg());
-            written.map_err(|error| UsageError(format!("{}: {error}", path.display())))?;
+            write_file(path, &svg())?;
         }
         let outcomes = relations.iter().map(|relation| match relation.finding {
             Finding::Shown => Outcome::AsExpected,

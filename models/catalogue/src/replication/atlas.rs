@@ -11,7 +11,7 @@ use std::thread::available_parallelism;
 use clap::{Arg, ArgMatches, Command, value_parser};
 use itertools::Itertools;
 use quorate_checker::Settings;
-use quorate_checker::cli::{AddedCommand, Format, lanes, print, print_tables};
+use quorate_checker::cli::{AddedCommand, Format, lanes, print, print_tables, write_file};
 use quorate_checker::entry::{Family, UsageError, parsed_flags};
 use quorate_checker::report::{AddedTable, Outcome, Report};
 use quorate_checker::svg::{Attribute, Svg};
@@ -152,8 +152,7 @@ impl AddedCommand for AtlasCommand {
             let Some(path) = matches.get_one::<PathBuf>(file) else {
                 return Ok(());
             };
-            let written = std::fs::write(path, content());
-            written.map_err(|error| UsageError(format!("{}: {error}", path.display())))
+            write_file(path, &content())
         };
         write("markdown", &|| {
             markdown(atlas.iter().map(|(table, _)| table))

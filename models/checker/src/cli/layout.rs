@@ -208,8 +208,37 @@ impl Display for Table {
 }
 
 /// Writes a file in place, as `cp` does. That is not atomic, but a full disk leaves the old contents.
+/// If the path leads to standard output or standard error, the contents follow the earlier output.
 pub fn write_file(file: &Path, contents: &str) -> Result<(), UsageError> {
-    overwrite(file, contents.as_bytes()).map_err(|error| unwritable(file, &error))
+    let written = match standard_stream(file) {
+        Some(mut stream) => stream.write_all(contents.as_bytes()),
+        None => overwrite(file, contents.as_bytes()),
+    };
+    written.map_err(|error| unwritable(file, &error))
+}
+
+/// Standard output or standard error, if `path` leads to it. Opening `/dev/stdout` again would
+/// write at the start of the log to which it leads.
+#[cfg(unix)]
+fn standard_stream(path: &Path) -> Option<File> {
+    use std::os::fd::AsFd;
+    use std::os::unix::fs::MetadataExt;
+
+    let named = path.metadata().ok()?;
+    for descriptor in [io::stdout().as_fd(), io::stderr().as_fd()] {
+        if let Ok(stream) = descriptor.try_clone_to_owned().map(File::from)
+            && let Ok(open) = stream.metadata()
+            && (open.dev(), open.ino()) == (named.dev(), named.ino())
+        {
+            return Some(stream);
+        }
+    }
+    None
+}
+
+#[cfg(not(unix))]
+fn standard_stream(_: &Path) -> Option<File> {
+    None
 }
 
 /// Fails if `file` cannot be written, so that a long command does not find that out at its end.
