@@ -308,7 +308,10 @@ impl Server {
     /// Serves a file of Stateright's page, or the status of the model that the query selects.
     fn stateright(&self, request: &Request, path: &str) -> Result<Response, Refused> {
         if let Some(file) = files::file(path) {
-            return Ok(file);
+            return match files::why_missing() {
+                Some(why) => Err(Refused(404, why)),
+                None => Ok(file),
+            };
         }
         if path != "/.status" {
             return Err(Refused(404, format!("not found: {}", request.path)));

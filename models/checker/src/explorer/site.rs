@@ -7,9 +7,11 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, ToSocketAddr
 use super::error::ServeError;
 use super::hosts::Hosts;
 use super::server::{Front, Server, ServerSettings};
+use super::stateright_page::files;
 use crate::families::entry::Entry;
 use crate::reports::opened::Opened;
 use crate::search::Settings;
+use crate::tell;
 
 /// The Explorer's listening socket, which is bound on construction.
 pub struct Site {
@@ -88,8 +90,14 @@ impl Site {
         self,
         first: Opened,
         models: &'static [&'static dyn Entry],
-        settings: ServerSettings,
+        mut settings: ServerSettings,
     ) -> ! {
+        if settings.front == Front::Stateright
+            && let Some(why) = files::why_missing()
+        {
+            tell!("note: the Explorer shows Quorate's page. {why}");
+            settings.front = Front::Model;
+        }
         let hosts = Hosts::new(
             &self.name,
             self.address.ip(),

@@ -8,6 +8,15 @@ const STYLE: &str = include_str!(concat!(env!("OUT_DIR"), "/app.css"));
 const SCRIPT: &str = include_str!(concat!(env!("OUT_DIR"), "/app.js"));
 const KNOCKOUT: &str = include_str!(concat!(env!("OUT_DIR"), "/knockout.js"));
 
+/// Says why this build lacks the page, if it does.
+pub fn why_missing() -> Option<String> {
+    let error = option_env!("STATERIGHT_PAGE_ERROR")?;
+    Some(format!(
+        "Stateright's page is missing, because {error}. To add the page, run `cargo clean -p \
+         quorate-checker`, and build again with a loopback interface."
+    ))
+}
+
 /// The file at `path`, with Quorate's additions to the script and the style.
 pub fn file(path: &str) -> Option<Response> {
     Some(match path {
