@@ -104,3 +104,10 @@ pub mod roster;
 pub mod three_phase_commit;
 pub mod timing;
 pub mod two_phase_commit;
+
+/// Shows a checker whether this package has overflow checks.
+#[doc(hidden)]
+#[inline(never)]
+pub fn increment(number: u8) -> u8 {
+    number + 1
+}

@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use quorate_actors::command::SPAWN;
+use quorate_actors::command::{self, SPAWN};
 use quorate_checker::cli::{AddedCommand, CommandLine};
 use quorate_histories::{HistoryCommand, LatticeCommand};
 use quorate_models::catalogue::MODELS;
@@ -40,5 +40,8 @@ fn main() -> ExitCode {
         models: MODELS,
         commands: COMMANDS,
     };
-    line.run(std::env::args_os())
+    let increments = [quorate::increment, command::increment, |number: u8| {
+        number + 1
+    }];
+    line.run_with_overflow_checks(&increments, std::env::args_os())
 }

@@ -18,9 +18,16 @@ pub static SPAWN: SpawnCommand = SpawnCommand {
     entries: protocols::ALL,
 };
 
+/// Shows a checker whether this package has overflow checks.
+#[inline(never)]
+pub fn increment(number: u8) -> u8 {
+    number + 1
+}
+
 /// Runs `cargo actors`.
 pub fn main() -> ExitCode {
     let about = "Checks Stateright actor models of two-phase commit, Paxos, Raft and Multi-Paxos \
                  for safety and liveness";
-    program::command_line(about, protocols::ALL).run(std::env::args_os())
+    let line = program::command_line(about, protocols::ALL);
+    line.run_with_overflow_checks(&[quorate::increment, increment], std::env::args_os())
 }

@@ -31,6 +31,7 @@ mod line;
 mod list;
 mod model_help;
 mod options;
+mod overflow;
 pub(crate) mod program;
 mod progress;
 pub(crate) mod properties;
