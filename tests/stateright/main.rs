@@ -31,6 +31,7 @@ mod keyed;
 mod limits;
 mod liveness;
 mod merging;
+mod misleading;
 mod noraft;
 mod panics;
 mod pitfalls;

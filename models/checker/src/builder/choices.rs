@@ -9,6 +9,7 @@ use serde::Serialize;
 
 use crate::properties::Strength;
 use crate::reports::actors::OwnViews;
+use crate::reports::report::StrayMessage;
 use crate::search::actors::erased::Split;
 use crate::search::{FingerprintBits, Settings};
 
@@ -96,6 +97,13 @@ impl Choices {
             assert!(is_known, "there is no property {name:?} to skip");
         }
         properties.retain(|it| !self.deselected.contains(&it.name));
+    }
+
+    /// The stray messages that `check` has met, except those to an id that the user has named.
+    pub fn stray_messages(&self, check: &Check) -> Vec<StrayMessage> {
+        let mut messages = check.stray_messages();
+        messages.retain(|it| it.to >= self.actor_names.len());
+        messages
     }
 
     /// The options that are set, but that `method` does not use. `None` stands for a sample.

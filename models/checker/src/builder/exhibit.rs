@@ -92,4 +92,5 @@ fn qualify(found: &mut Found, checked: &Checked, report: &Report) {
     assumptions.extend(report.disks.map(str::to_owned));
     assumptions.extend_from_slice(&report.restrictions);
     assumptions.extend(report.timing.map(str::to_owned));
+    assumptions.extend(report.stray_messages.iter().map(ToString::to_string));
 }

@@ -79,6 +79,7 @@ pub struct Explanation<'a> {
 impl Explanation<'_> {
     pub fn add_to(&self, report: &mut Report) {
         report.walked.clone_from(&self.checked.facts.walked);
+        report.stray_messages = self.choices.stray_messages(self.check);
         let refused = self.checked.facts.refused.iter().map(|it| it.name);
         let reasons = self.checked.reasons.iter().map(|it| it.0);
         report.refused = refused.chain(reasons).collect();

@@ -174,7 +174,8 @@ impl<M: Checkable> ModelCheck<M> {
     /// `Actor::name`.
     ///
     /// Messages may use ids that belong to no actor, such as the id of an external client. To name
-    /// those ids too, give more names than there are actors.
+    /// those ids too, give more names than there are actors. A report warns of each
+    /// [message to an id without a name](Report::stray_messages), unless that id sends a request.
     pub fn actor_names(mut self, names: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.choices.actor_names = names.into_iter().map(Into::into).collect();
         self

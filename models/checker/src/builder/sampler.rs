@@ -83,7 +83,8 @@ fn sample_selected(
         report,
         timers: Default::default(),
     };
-    let report = collector.collect(selected);
+    let mut report = collector.collect(selected);
+    report.stray_messages = choices.stray_messages(check);
     sampler.refusal().map_or(Ok(report), Err)
 }
 

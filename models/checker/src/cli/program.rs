@@ -7,6 +7,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use clap::{Args, Command};
+use quorate_engine::check::note_strays;
 use serde::Serialize;
 
 use super::failure::failure;
@@ -119,6 +120,7 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
 
 #[track_caller]
 fn passed(report: Report) -> Report {
+    note_strays(&report.stray_messages);
     if let Some(failure) = failure(&report) {
         panic!("{failure}");
     }

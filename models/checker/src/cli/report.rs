@@ -13,6 +13,7 @@ use crate::families::instances::DEFAULT;
 use crate::properties::Strength;
 use crate::reports::report::{
     DECLARED, Outcome, PropertyReport, Report, RunReport, SAME_STATES, SAME_WORST_CASES,
+    StrayMessage,
 };
 use crate::search::panics::with_place;
 
@@ -50,6 +51,15 @@ fn labelled(label: &str, mut lines: impl Iterator<Item = String>) {
 
 pub fn detail(text: &str) {
     lines(text).for_each(|line| paragraph(&format!("{:INDENT$}{line}", "")));
+}
+
+pub fn print_stray_messages(messages: &[StrayMessage]) {
+    for message in messages {
+        item("warning", &message.to_string());
+    }
+    if !messages.is_empty() {
+        detail("Add the actor, or name a client or an observer with `ModelCheck::actor_names`.");
+    }
 }
 
 fn indented(lines: &[String]) {
@@ -138,6 +148,7 @@ impl Printed<'_> {
             self.print_assumptions();
         }
         self.print_fairness();
+        print_stray_messages(&report.stray_messages);
         paragraph(&format!(
             "  search      {}",
             search_line(report, self.is_verbose)

@@ -15,7 +15,7 @@ use super::layout::{Table, json, paragraph, print};
 use super::layout::{count, counted, require_writable, write_file};
 use super::line::Format;
 use super::options;
-use super::report::print_heading;
+use super::report::{print_heading, print_stray_messages};
 use super::sample_flags::SampleFlags;
 use crate::explorer::{About, Opened, Site};
 use crate::families::built::{Built, Label, Purpose};
@@ -157,6 +157,7 @@ pub fn print_sample(report: &SampleReport, has_runs: bool) {
             paragraph(&format!("{label}: {list}"));
         }
     }
+    print_stray_messages(&report.stray_messages);
     for it in &report.observations {
         if let Some((run, seed)) = it.counterexample.as_ref().zip(it.seed) {
             paragraph(&format!(

@@ -9,7 +9,9 @@ use super::invocation::Invocation;
 use super::layout::{count, counted, json, paragraph, print};
 use super::line::{CommandLine, Format};
 use super::progress::Watch;
-use super::report::{Printed, detail, item, json_of, print_heading, safety_in_words};
+use super::report::{
+    Printed, detail, item, json_of, print_heading, print_stray_messages, safety_in_words,
+};
 use super::tally::Tally;
 use super::verb::Verb;
 use super::verdict::{NOTHING_CHECKED, kind};
@@ -215,6 +217,7 @@ impl Simulated {
             let assumptions = report.restrictions.iter().map(String::as_str);
             (assumptions.chain(report.timing)).for_each(|it| item("assumption", it));
         }
+        print_stray_messages(&report.stray_messages);
         self.print_extent();
         if tally.has_violation() && tally.label.walking.draws {
             item("drawn", &tally.label.bounds);

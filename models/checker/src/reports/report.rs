@@ -17,6 +17,7 @@ pub use super::run::{RunReport, StepReport};
 pub use super::times::WorstCase;
 use crate::properties::{Answer, End, Exploration, Panic, Parts, Run, Strength, Verdict};
 use crate::search::actors::Walked;
+pub use crate::search::strays::StrayMessage;
 use crate::search::{Engine, Settings};
 
 pub(crate) const DECLARED: &str = "The model declares that this property fails.";
@@ -108,6 +109,10 @@ pub struct Report {
     /// The user can restrict an actor model, for example by bounding its states. These notes say
     /// which steps each restriction removed, and which timers never fired.
     pub restrictions: Vec<String>,
+    /// The messages that actors send to an id that is no actor, no client and has no
+    /// [name](crate::ModelCheck::actor_names). There is one for each sender and receiver.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub stray_messages: Vec<StrayMessage>,
     /// A note on how the search used symmetry between actors, or why it used none.
     pub symmetry: Option<String>,
     /// A note on how far the round-by-round search (`by_rounds`) got, or why it was not used.

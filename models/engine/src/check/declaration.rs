@@ -22,7 +22,8 @@ use crate::search::actors::{
 };
 use crate::search::arrivals::ByValue;
 use crate::search::erased::{ErasedModel, erased_exploration, erased_fairness, erased_property};
-use crate::search::model_stepper::{Representative, explore_model};
+use crate::search::model_stepper::{Representative, explore_with_visitor};
+use crate::search::strays::{Strays, Visitor};
 
 /// A typed model, with all that the user has declared about it.
 #[derive_where(Clone)]
@@ -49,7 +50,8 @@ pub struct Declaration<M: Model> {
     erase: fn(&Self) -> Check,
 }
 
-type Explore<M> = fn(Parts<'_, M>, &Settings<'_>) -> Exploration<M>;
+type Explore<M> =
+    fn(Parts<'_, M>, Option<&Visitor<<M as Model>::State>>, &Settings<'_>) -> Exploration<M>;
 
 fn imported<M: Checkable>(property: stateright::Property<M>) -> Property<M> {
     let condition = match property.expectation {
@@ -111,15 +113,19 @@ impl<M: Checkable> Declaration<M> {
     }
 
     pub(super) fn plain(&self) -> Check {
-        self.with_full_search(|parts, settings| explore_model(parts, None, settings))
+        self.with_full_search(|parts, visitor, settings| {
+            explore_with_visitor(parts, None, visitor, settings)
+        })
     }
 
     /// `explore` is the full search without symmetry.
     fn with_full_search(&self, explore: Explore<M>) -> Check {
         let (own, fairness) = (self.clone(), self.assumptions());
+        let strays = Arc::default();
+        let visitor = self.visitor(&strays);
         Check {
             claimed: Claimed {
-                model: self.erased_model(),
+                model: self.erased_model().with_visitor(visitor.clone()),
                 properties: self.properties.iter().map(erased_property).collect(),
                 fairness: fairness.iter().map(erased_fairness).collect(),
             },
@@ -136,6 +142,7 @@ impl<M: Checkable> Declaration<M> {
             guarded: None,
             allows_subsumption: false,
             outside_rounds: None,
+            strays,
             full: Box::new(move |task| {
                 let model: &M = task.model.revealed();
                 let (mut properties, fairness) =
@@ -146,14 +153,20 @@ impl<M: Checkable> Declaration<M> {
                         .clone()
                         .map(|it| is_symmetric(properties.clone(), it)),
                 );
+                let parts = (model, &properties[..], fairness);
                 erased_exploration(match symmetry {
                     Some(_) => {
-                        explore_model((model, &properties, fairness), symmetry, task.settings)
+                        explore_with_visitor(parts, symmetry, visitor.as_ref(), task.settings)
                     }
-                    None => explore((model, &properties, fairness), task.settings),
+                    None => explore(parts, visitor.as_ref(), task.settings),
                 })
             }),
         }
+    }
+
+    /// Looks for stray messages, if the model has actors.
+    pub(super) fn visitor(&self, strays: &Arc<Strays>) -> Option<Visitor<M::State>> {
+        Some(self.actors.as_ref()?.visitor(strays))
     }
 
     pub(super) fn erased_model(&self) -> ErasedModel {
@@ -232,6 +245,11 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
         let mut actors = Actors::<ActorModel<A, C, H>>::typed(|state| state);
         actors.drops = Some(model.lossy_network == LossyNetwork::Yes);
         actors.reader = Some(Arc::new(ByValue::<ActorModel<A, C, H>>(PhantomData)));
+        actors.note_in_flight = Some(|state, strays| {
+            for it in state.network.iter_deliverable() {
+                strays.note(state.actor_states.len(), it.src, it.dst, it.msg);
+            }
+        });
         actors
     }
 

@@ -4,6 +4,7 @@ use std::any::type_name;
 use std::collections::VecDeque;
 use std::fmt::Debug;
 use std::hash::Hash;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, LazyLock};
 
 use derive_where::derive_where;
@@ -13,15 +14,21 @@ use stateright::actor::{ActorModelAction, ActorModelState};
 use super::verdicts::note;
 use crate::properties::{Checkable, Fairness, Strength};
 use crate::search::FingerprintBits::Bits64;
-use crate::search::arrivals::text::{ByText, is_variant, scan};
+use crate::search::arrivals::text::{ByText, is_variant, note_in_flight, scan};
 use crate::search::distinct::Distinct;
 use crate::search::erased::{ErasedAction, ErasedState, LosslessNetwork, Reader};
 use crate::search::fingerprint::{Fingerprint, fingerprint};
 use crate::search::panics::probed;
+use crate::search::strays::{Strays, Visitor};
 
 /// To learn whether the network can drop messages, `is_lossy` needs a state with a message in
 /// flight. It gives up after visiting this many states. A note then says which fairness is assumed.
 const PROBED_MAX: usize = 10_000;
+
+/// Reading a state's text takes longer than searching the state. After this many states, the search
+/// for stray messages therefore reads only one in this many. Nothing delivers such a message, so
+/// later states have it too.
+const READ_INTERVAL: usize = 512;
 
 const REDELIVERIES: &str = "delivery of each message in flight, even if it has arrived before";
 /// The name of the default assumption about deliveries on a duplicating network.
@@ -42,6 +49,8 @@ pub struct Actors<M: Model> {
     pub drops: Option<bool>,
     /// Set if the model's types are known. Otherwise its text is read.
     pub reader: Option<Arc<dyn Reader>>,
+    /// Shows [`Strays`] the messages in flight. It is set if the model's types are known.
+    pub(crate) note_in_flight: Option<fn(&M::State, &Strays)>,
 }
 
 impl<M: Checkable> Actors<M> {
@@ -53,6 +62,7 @@ impl<M: Checkable> Actors<M> {
             hash: |action| hash_of_characters(action),
             drops: None,
             reader: None,
+            note_in_flight: None,
         }
     }
 
@@ -65,7 +75,24 @@ impl<M: Checkable> Actors<M> {
             hash: |action| fingerprint(action, Bits64),
             drops: None,
             reader: None,
+            note_in_flight: None,
         }
+    }
+
+    /// A visitor that looks for stray messages.
+    pub(crate) fn visitor(&self, strays: &Arc<Strays>) -> Visitor<M::State> {
+        let strays = Arc::clone(strays);
+        if let Some(note) = self.note_in_flight {
+            return Arc::new(move |state| note(state, &strays));
+        }
+        let project = Arc::clone(&self.state);
+        let visits = AtomicUsize::new(0);
+        Arc::new(move |state| {
+            let visit = visits.fetch_add(1, Ordering::Relaxed);
+            if visit < READ_INTERVAL || visit.is_multiple_of(READ_INTERVAL) {
+                probed(|| note_in_flight(project(state), &strays).is_some());
+            }
+        })
     }
 
     /// Returns the default fairness assumptions, which are documented at `ModelCheck`. `own` are

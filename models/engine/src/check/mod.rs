@@ -23,6 +23,7 @@ use crate::search::actors::erased::{Split, State, Synchrony, split};
 use crate::search::actors::{DELIVERIES_END, PhasedAction, Scopes};
 use crate::search::erased::{ErasedAction, ErasedModel, ErasedState, revealed_exploration};
 use crate::search::panics::described;
+use crate::search::strays::{StrayMessage, Strays};
 use crate::tell;
 
 mod declaration;
@@ -44,7 +45,7 @@ pub use guarded::{GuardedParts, guarded_state};
 pub use methods::{Coverage, Method, NO_ACTORS, NO_PROTOCOL};
 pub use stop::Stop;
 pub use switch::{Quorate, QuorateBuilder, QuorateChecker};
-pub use verdicts::Checked;
+pub use verdicts::{Checked, note_strays};
 
 /// The name under which a report lists `safety_after_stabilisation` as unchecked.
 pub const LATE_SAFETY: &str = "safety after stabilisation";
@@ -56,7 +57,9 @@ pub const LATE_SAFETY: &str = "safety after stabilisation";
 /// takes each delivery, timeout, recovery and random choice that stays enabled.
 pub fn check<M: Checkable>(model: M, settings: &Settings<'_>) -> Exploration<M> {
     let declaration = Declaration::new(model);
-    let checked = declaration.erase().run(settings, None);
+    let check = declaration.erase();
+    let checked = check.run(settings, None);
+    note_strays(&check.stray_messages());
     revealed_exploration(checked.found, &declaration.properties)
 }
 
@@ -87,6 +90,8 @@ pub struct Check {
     allows_subsumption: bool,
     /// If the search goes by rounds, the demands that it leaves unchecked.
     pub outside_rounds: Option<Vec<&'static str>>,
+    /// Those in the states of `claimed.model`. The erased `actors` collect their own.
+    strays: Arc<Strays>,
     full: FullSearch,
 }
 
@@ -151,6 +156,13 @@ impl Check {
             .phases()
             .map(|it| ErasedModel::new(Arc::clone(&it.model)));
         inner.or_else(|| (self.kind == Kind::Actors).then(|| self.claimed.model.clone()))
+    }
+
+    /// The stray messages that the searches have met so far. A guard has none, because it takes
+    /// every id that is no process for a client's.
+    pub fn stray_messages(&self) -> Vec<StrayMessage> {
+        let of_actors = self.actors.iter().map(|it| it.model.model.cfg.strays());
+        Strays::found(of_actors.chain([&*self.strays]))
     }
 
     /// Whether the actors give their timers durations that the check ignores.

@@ -12,6 +12,7 @@ use crate::properties::{Answer, End, Exploration, Run, SYMMETRIC, Verdict};
 use crate::search::Engine;
 use crate::search::actors::{DELIVERIES_END, Facts, Reduced};
 use crate::search::erased::ErasedModel;
+use crate::search::strays::StrayMessage;
 
 const NO_STEP: &str = "The restrictions remove every step, so only the initial state was checked.";
 const NOBODY_DOWN: &str = "Its list of actors that may stay down is empty.";
@@ -69,6 +70,12 @@ pub(super) fn conclude(task: &Task<'_>, method: Method, result: Reduced<ErasedMo
 /// Writes to standard error directly, because a test harness discards `eprintln!` if the test passes.
 pub(super) fn note(text: &str) {
     let _ = writeln!(stderr(), "note: {text}");
+}
+
+pub fn note_strays(messages: &[StrayMessage]) {
+    for message in messages {
+        note(&message.to_string());
+    }
 }
 
 pub(super) fn note_initial_goal(property: &str) {

@@ -11,6 +11,7 @@ use stateright::{Model, Path};
 
 use super::simulate::{take_walks, variant};
 use super::stateright_engine::check_with_stateright;
+use super::strays::Visitor;
 use super::{Settings, Walks};
 use crate::properties::{
     Checkable, Condition, End, Exploration, Fairness, OnCase, OnState, OnStep, Predicate, Property,
@@ -24,6 +25,8 @@ const OTHER_MODEL: &str = "a value returns only to its own model";
 pub struct ErasedModel {
     steps: Arc<dyn Steps>,
     lossless_network: Option<Arc<LosslessNetwork>>,
+    /// Receives each state whose actions are listed.
+    visitor: Option<Visitor<ErasedState>>,
 }
 
 pub type ErasedState = Erased<dyn StateValue>;
@@ -285,6 +288,9 @@ impl Model for ErasedModel {
     }
 
     fn actions(&self, state: &ErasedState, actions: &mut Vec<ErasedAction>) {
+        if let Some(visit) = &self.visitor {
+            visit(state);
+        }
         actions.extend(self.steps.actions(state));
     }
 
@@ -407,6 +413,7 @@ impl ErasedModel {
         Self {
             lossless_network: network.map(|it| Arc::new(it.erased_again())),
             steps: model,
+            visitor: None,
         }
     }
 
@@ -417,6 +424,14 @@ impl ErasedModel {
 
     pub(crate) fn with_lossless_network(mut self, network: Option<LosslessNetwork>) -> Self {
         self.lossless_network = network.map(Arc::new);
+        self
+    }
+
+    /// `S` must be the type of the model's states.
+    pub(crate) fn with_visitor<S: 'static>(mut self, visitor: Option<Visitor<S>>) -> Self {
+        if let Some(visit) = visitor {
+            self.visitor = Some(Arc::new(move |state| visit(state.revealed())));
+        }
         self
     }
 

@@ -39,6 +39,7 @@ pub mod short;
 pub mod simulate;
 pub mod stateright_engine;
 pub mod stepper;
+pub mod strays;
 pub mod synchronous;
 mod visited;
 

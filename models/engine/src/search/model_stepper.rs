@@ -10,6 +10,7 @@ use super::explore::explore_with;
 use super::fingerprint::{Fingerprint, fingerprint};
 use super::identities::{Held, Identities};
 use super::stepper::{Plane, Stepper, Successors, is_witness, is_witness_step};
+use super::strays::Visitor;
 use super::{FingerprintBits, Settings};
 use crate::properties::{
     Condition, Exploration, Fairness, Parts, Property, classes_of, refuse_shared_names,
@@ -62,8 +63,21 @@ where
 /// The search uses representatives only to detect duplicates. It always continues from the state
 /// that the model actually produced, so every reported run is a real run of the model.
 pub fn explore_model<M>(
+    parts: Parts<'_, M>,
+    representative: Option<Representative<M::State>>,
+    settings: &Settings<'_>,
+) -> Exploration<M>
+where
+    M: Model<State: Clone + Hash + PartialEq + Send + Sync, Action: Clone + Send> + Sync,
+{
+    explore_with_visitor(parts, representative, None, settings)
+}
+
+/// Like [`explore_model`], but shows each state to `visitor`.
+pub(crate) fn explore_with_visitor<M>(
     (model, properties, fairness): Parts<'_, M>,
     representative: Option<Representative<M::State>>,
+    visitor: Option<&Visitor<M::State>>,
     settings: &Settings<'_>,
 ) -> Exploration<M>
 where
@@ -84,6 +98,7 @@ where
         properties,
         fairness,
         identities,
+        visitor,
         symmetry: representative
             .clone()
             .map(|it| (it, Distinct::new(FingerprintBits::Bits64))),
@@ -103,6 +118,7 @@ struct ModelStepper<'a, M: Model> {
     properties: &'a [Property<M>],
     fairness: &'a [Fairness<M>],
     identities: &'a Identities<'a, M>,
+    visitor: Option<&'a Visitor<M::State>>,
     symmetry: Option<Symmetry<M::State>>,
     open: Vec<usize>,
     /// The step properties among `open`.
@@ -247,6 +263,9 @@ where
     ) {
         let state = self.candidates[candidate].take();
         let state = state.expect("a candidate is kept at most once");
+        if let Some(visit) = self.visitor {
+            visit(state.state());
+        }
         for &index in &self.open {
             if is_witness(&self.properties[index], self.model, state.state()) {
                 witnessed.push(index);

@@ -23,7 +23,7 @@ use crate::cli::{interrupt, sample};
 use crate::families::built::{Label, Purpose};
 use crate::families::checks::Row;
 use crate::reports::listed::UsageError;
-use crate::reports::report::{Outcome, Report, Stop};
+use crate::reports::report::{Outcome, Report, Stop, StrayMessage};
 use crate::reports::samples::SampleReport;
 
 /// Parses the command of a check.
@@ -141,6 +141,14 @@ impl Finished {
         match &self.result {
             Found::Walks(simulated) => Some(&simulated.tally.report),
             _ => self.searched(),
+        }
+    }
+
+    pub fn stray_messages(&self) -> &[StrayMessage] {
+        match &self.result {
+            Found::Search(searched) => &searched.report.stray_messages,
+            Found::Sample(sampled) => &sampled.1.stray_messages,
+            Found::Walks(simulated) => &simulated.tally.report.stray_messages,
         }
     }
 

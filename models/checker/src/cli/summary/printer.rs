@@ -13,6 +13,7 @@ use crate::cli::invocation::Invocation;
 use crate::cli::layout::{paragraph, print};
 use crate::cli::line::{CommandLine, Format};
 use crate::cli::options::Options;
+use crate::cli::report::print_stray_messages;
 use crate::families::checks::{Checks, Row};
 use crate::reports::report::Outcome;
 
@@ -67,8 +68,9 @@ impl<'a> Printer<'a> {
             // `finish` lists these checks together.
         } else if finished.outcome != Outcome::AsExpected {
             self.print_failure(&finished);
-        } else if self.lists_checks {
+        } else if self.lists_checks || !finished.stray_messages().is_empty() {
             finished.print_line(self.line);
+            print_stray_messages(finished.stray_messages());
         }
         self.finished.push(finished);
         if !self.options.verbose {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde::Serialize;
 
 use super::actors::Recording;
-use super::report::{Outcome, RunReport};
+use super::report::{Outcome, RunReport, StrayMessage};
 use super::times::milliseconds;
 use crate::properties::in_milliseconds;
 use crate::search::actors::{Beginning, meets};
@@ -54,6 +54,9 @@ pub struct SampleReport {
     /// The links that stay broken after stabilisation.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub broken_links: Vec<String>,
+    /// See [`Report::stray_messages`](super::report::Report::stray_messages).
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub stray_messages: Vec<StrayMessage>,
     #[serde(skip)]
     pub(crate) recording: Recording,
 }

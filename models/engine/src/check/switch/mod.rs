@@ -1,18 +1,20 @@
 //! Offers the full search through the interface of Stateright's `CheckerBuilder`.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use stateright::{Expectation, HasDiscoveries, Model};
 
 use super::declaration::Declaration;
-use super::verdicts::note_initial_goal;
+use super::verdicts::{note_initial_goal, note_strays};
 use crate::properties::{Checkable, Condition, Exploration, Fairness, Progress, Property};
 use crate::search::Settings;
 use crate::search::arrivals::{IGNORED_ADVICE, check_again};
 use crate::search::erased::{erased_exploration, erased_fairness, revealed_exploration};
-use crate::search::model_stepper::explore_model;
+use crate::search::model_stepper::explore_with_visitor;
+use crate::search::strays::Strays;
 
 mod checker;
 mod paths;
@@ -224,7 +226,10 @@ impl<M: Checkable> QuorateBuilder<M> {
         settings.trusts_hash = self.trusts_hash;
         (settings.decides_within_boundary, settings.ends_at_boundary) = (true, true);
         let parts = (&*own.model, &own.properties[..], &fairness[..]);
-        self.without_redelivery(explore_model(parts, None, &settings), &fairness, &settings)
+        let strays = Arc::default();
+        let found = explore_with_visitor(parts, None, own.visitor(&strays).as_ref(), &settings);
+        note_strays(&Strays::found([&*strays]));
+        self.without_redelivery(found, &fairness, &settings)
     }
 
     /// Withdraws each pass of a liveness property that needs a message to arrive again.

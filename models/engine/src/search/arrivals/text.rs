@@ -5,10 +5,12 @@ use std::fmt::{self, Debug, Write};
 
 use itertools::Itertools;
 use stateright::Model;
+use stateright::actor::{Envelope, Id};
 
 use crate::search::FingerprintBits::Bits64;
 use crate::search::erased::{ErasedAction, ErasedModel, ErasedState, Identify, Reader};
 use crate::search::fingerprint::fingerprint;
+use crate::search::strays::Strays;
 
 /// Formats `value` with `Debug`, and calls `take` on each string that the formatter writes, such as
 /// a field name. Stops when `take` returns false.
@@ -96,6 +98,43 @@ fn items(text: &str, at: &mut usize, close: Option<u8>) -> Option<Vec<String>> {
 /// The items of a list without its brackets.
 fn split(text: &str) -> Option<Vec<String>> {
     items(text, &mut 0, None)
+}
+
+/// Shows `strays` the messages in flight in an `ActorModelState`. Returns `None` if the text cannot
+/// be read.
+pub(crate) fn note_in_flight(state: &dyn Debug, strays: &Strays) -> Option<()> {
+    let text = format!("{state:?}");
+    let (_, rest) = ["UnorderedDuplicating", "UnorderedNonDuplicating", "Ordered"]
+        .iter()
+        .find_map(|variant| text.rsplit_once(&format!(", network: {variant}({{")))?;
+    let mut end = 0;
+    let entries = items(rest, &mut end, Some(b'}'))?;
+    let (_, crashed) = rest[end..].split_once(", crashed: [")?;
+    let actors = crashed.split_once(']')?.0.split(',').count();
+    for Envelope { src, dst, msg } in entries.iter().filter_map(|it| first_envelope(it)) {
+        strays.note(actors, src, dst, &format_args!("{msg}"));
+    }
+    Some(())
+}
+
+/// Reads an entry of a network, after [`items`] has sorted its fields. It begins with
+/// `Envelope {dst: Id(1), msg: .., src: Id(0)}`, or is an ordered link `(Id(0), Id(1)): [..]`.
+fn first_envelope(entry: &str) -> Option<Envelope<String>> {
+    let (src, dst, msg) = if let Some(fields) = entry.strip_prefix("Envelope {dst: Id(") {
+        let (dst, rest) = fields.split_once("), msg: ")?;
+        let (msg, rest) = rest.rsplit_once(", src: Id(")?;
+        (rest.split_once(')')?.0, dst, msg.to_owned())
+    } else {
+        let (src, rest) = entry.strip_prefix("(Id(")?.split_once("), Id(")?;
+        let (dst, queue) = rest.split_once(")): [")?;
+        (src, dst, items(queue, &mut 0, Some(b']'))?.swap_remove(0))
+    };
+    let id = |number: &str| number.parse::<usize>().ok().map(Id::from);
+    Some(Envelope {
+        src: id(src)?,
+        dst: id(dst)?,
+        msg,
+    })
 }
 
 /// The fields of a delivery, which prints as `Deliver { src: Id(0), dst: Id(1), msg: .. }`.

@@ -214,6 +214,12 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static> PartialS
             }));
         }
         new.liveness = self.liveness.iter().cloned().map(erased_liveness).collect();
+        let ErasedActor { count, strays, .. } = &new.model.cfg;
+        for (_, requests) in new.liveness.iter().flat_map(|it| &it.client) {
+            for it in requests() {
+                strays.note(*count, it.src, it.dst, &it.msg);
+            }
+        }
         new.late_safety = self.late_safety;
         new.links_replace_crashes = self.links_replace_crashes;
         new.assumes_no_transient_faults = self.assumes_no_transient_faults;

@@ -8,11 +8,14 @@ use std::any::Any;
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use stateright::actor::{Actor, ActorModel, ActorModelAction, ActorModelState, Envelope, Id, Out};
+use stateright::actor::{
+    Actor, ActorModel, ActorModelAction, ActorModelState, Command, Envelope, Id, Out,
+};
 
 use super::model::types::{self, CheckableActor, History, Starter, Wrapper};
 use super::model::{self, PartialSynchrony};
 use crate::search::erased::{ErasedState, Key};
+use crate::search::strays::Strays;
 
 mod declarations;
 mod defaults;
@@ -121,6 +124,9 @@ impl<A: CheckableActor, C: Send + Sync, H: History + 'static> Handlers for Actor
 pub struct ErasedActor {
     handlers: Arc<dyn Handlers>,
     index: usize,
+    /// The number of actors in the model.
+    count: usize,
+    strays: Arc<Strays>,
     wrapper: Option<Wrapper<Self>>,
     starter: Option<Starter<Self>>,
 }
@@ -131,9 +137,23 @@ impl ErasedActor {
         self.wrapper.is_some()
     }
 
+    /// What all actors of the model have sent to other ids.
+    pub(crate) fn strays(&self) -> &Strays {
+        &self.strays
+    }
+
+    fn note_sends(&self, id: Id, out: &Out<Self>) {
+        for command in out.iter() {
+            if let Command::Send(to, message) = command {
+                self.strays.note(self.count, id, *to, message);
+            }
+        }
+    }
+
     fn handle(&self, id: Id, state: &mut Cow<ErasedState>, input: Input<'_>, out: &mut Out<Self>) {
         let Some(wrapper) = &self.wrapper else {
-            return self.handlers.handle(id, state, input, out);
+            self.handlers.handle(id, state, input, out);
+            return self.note_sends(id, out);
         };
         let action = match input {
             Input::Message(src, msg) => {
@@ -149,6 +169,7 @@ impl ErasedActor {
         let (own, mut hidden) = state.split();
         let mut own = Cow::Borrowed(&own);
         wrapper(self, &mut hidden, &mut own, action, out);
+        self.note_sends(id, out);
         let next = own.into_owned().with_hidden(hidden);
         if next != **state {
             *state = Cow::Owned(next);
@@ -164,11 +185,12 @@ impl Actor for ErasedActor {
     type Storage = ErasedState;
 
     fn on_start(&self, id: Id, storage: &Option<ErasedState>, out: &mut Out<Self>) -> ErasedState {
-        let Some(starter) = &self.starter else {
-            return self.handlers.start(id, storage.as_ref(), out);
-        };
         let mut hidden = None;
-        let state = starter(self, id, &mut hidden, storage, out);
+        let state = match &self.starter {
+            Some(starter) => starter(self, id, &mut hidden, storage, out),
+            None => self.handlers.start(id, storage.as_ref(), out),
+        };
+        self.note_sends(id, out);
         state.with_hidden(hidden)
     }
 
@@ -200,14 +222,21 @@ fn erased_model<A: CheckableActor, C: Send + Sync + 'static, H: History + 'stati
     wrapper: Option<Wrapper<ErasedActor>>,
     starter: Option<Starter<ErasedActor>>,
 ) -> ErasedActors {
+    let count = model.actors.len();
+    let strays = Arc::<Strays>::default();
+    for it in model.init_network.iter_deliverable() {
+        strays.note(count, it.src, it.dst, it.msg);
+    }
     let actor = |index| ErasedActor {
         handlers: Arc::clone(model) as _,
         index,
+        count,
+        strays: Arc::clone(&strays),
         wrapper: wrapper.clone(),
         starter: starter.clone(),
     };
     ActorModel {
-        actors: (0..model.actors.len()).map(actor).collect(),
+        actors: (0..count).map(actor).collect(),
         cfg: actor(0),
         init_history: ErasedState::new(model.init_history.clone()),
         init_network: map_network(&model.init_network, |it| Key::of(it.clone())),
@@ -229,6 +258,8 @@ pub(crate) fn wrapped(
     let wrapped = |actor: &ErasedActor| ErasedActor {
         handlers: Arc::clone(&actor.handlers),
         index: actor.index,
+        count: actor.count,
+        strays: Arc::clone(&actor.strays),
         wrapper: Some(Arc::clone(wrapper)),
         starter: Some(Arc::clone(starter)),
     };

@@ -16,6 +16,7 @@ use crate::search::actors::model::types::{Action, CheckableActor, History};
 use crate::search::stepper::{
     ClassNames, Fingerprint, Plane, Stepper, Successors, fingerprint, is_witness,
 };
+use crate::search::strays::Visitor;
 
 /// The size limit of each thread's `outcomes` cache. The cache key includes the model's history
 /// variable. In some models that variable rarely repeats, so nearly every step adds a cache entry.
@@ -41,6 +42,8 @@ pub struct ActorStepper<'a, A: CheckableActor, C, H: History> {
     model: &'a ActorModel<A, C, H>,
     properties: &'a [Property<ActorModel<A, C, H>>],
     fairness: &'a [Fairness<ActorModel<A, C, H>>],
+    /// Receives the initial state, and for each uncached step a state with only the sent messages.
+    visitor: Option<&'a Visitor<ActorModelState<A, H>>>,
     open: Vec<usize>,
     parts: Mirrors<A, H>,
     /// Caches steps by `(actor state, history variable, input)`. A step with no successor maps to
@@ -77,6 +80,7 @@ fn action<A: CheckableActor, H: History>(parts: &Mirrors<A, H>, input: Input) ->
 #[cold]
 fn outcome<A: CheckableActor, C, H: History>(
     model: &ActorModel<A, C, H>,
+    visitor: Option<&Visitor<ActorModelState<A, H>>>,
     parts: &mut Mirrors<A, H>,
     state: &[Id],
     (actor, input): (usize, Input),
@@ -87,6 +91,9 @@ fn outcome<A: CheckableActor, C, H: History>(
     }
     let mut typed = Typed::new(parts, &ids, Kind::Ordered);
     let next = model.next_state(typed.of(parts, &ids), action(parts, input))?;
+    if let Some(visit) = visitor {
+        visit(&next);
+    }
     Some(Outcome {
         local: parts.locals.intern(Local::of(&next, actor)),
         sent: parts.copies(&next.network).into(),
@@ -111,11 +118,13 @@ impl<'a, A: CheckableActor, C, H: History> ActorStepper<'a, A, C, H> {
     pub fn new(
         (model, properties, fairness): Parts<'a, ActorModel<A, C, H>>,
         tables: &'a Tables<A, H>,
+        visitor: Option<&'a Visitor<ActorModelState<A, H>>>,
     ) -> Self {
         Self {
             model,
             properties,
             fairness,
+            visitor,
             open: Vec::new(),
             parts: Mirrors::new(tables, Kind::of(&model.init_network), model.actors.len()),
             outcomes: HashMap::default(),
@@ -194,7 +203,7 @@ impl<'a, A: CheckableActor, C, H: History> ActorStepper<'a, A, C, H> {
         successors: &mut Successors<'_>,
     ) {
         let known = (self.outcomes).entry((state[LOCALS + actor], state[HISTORY], input));
-        let compute = || outcome(self.model, &mut self.parts, state, step);
+        let compute = || outcome(self.model, self.visitor, &mut self.parts, state, step);
         let Some(outcome) = known.or_insert_with(compute) else {
             return;
         };
@@ -255,6 +264,9 @@ impl<A: CheckableActor, C: Sync, H: History> Stepper<ActorModel<A, C, H>>
     }
 
     fn propose(&mut self, state: ActorModelState<A, H>) -> usize {
+        if let Some(visit) = self.visitor {
+            visit(&state);
+        }
         self.next = self.parts.ids_of(&state);
         self.propose_next()
     }
