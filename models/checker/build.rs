@@ -52,7 +52,7 @@ fn save_files() -> io::Result<()> {
     Ok(())
 }
 
-/// A port can be bound even if the loopback interface is down, so this function also connects to it.
+/// A port can be bound while the loopback interface is down, so this function also connects to it.
 fn free_address() -> io::Result<SocketAddr> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
     let address = listener.local_addr()?;

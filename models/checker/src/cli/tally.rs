@@ -44,6 +44,12 @@ impl Tally {
             (Some(Seeds { first_seed, .. }), Some(last)) => Some(Seeds { first_seed, ..last }),
             (first, last) => first.or(last),
         };
+        for stray in earlier.stray_messages {
+            let mut known = sum.stray_messages.iter();
+            if !known.any(|it| it.from == stray.from && it.to == stray.to) {
+                sum.stray_messages.push(stray);
+            }
+        }
         if let Some(walked) = earlier.walked {
             add_walked(sum.walked.get_or_insert_default(), walked);
         }
