@@ -27,8 +27,7 @@ CONSTANTS
                     \* textbook: who is uncertain aborts, who is committable
                     \* commits.
   Aborts,           \* Whether the client may abort.
-  Duplicates,       \* Whether receiving a message leaves it where it is, to be
-                    \* received again.
+  Duplicates,       \* Whether a message that has arrived may arrive again.
   Timers,           \* When timers fire: "accurate", at rest, and only what is
                     \* down or cut off is suspected; "asynchronous", any that
                     \* is set, at any moment.
@@ -170,6 +169,8 @@ VARIABLES
                \* until it is.
 
   messages,    \* The messages in flight; no two of them are the same.
+  arrived,     \* With accurate timers: the messages that may arrive again.
+               \* No timer waits for them, and they need never arrive.
   cut,         \* While the network is parted: those on the side that the
                \* coordinator is not on.
 
@@ -182,7 +183,10 @@ VARIABLES
 processVariables == <<up, epoch, begun, knows>>
 diskVariables == <<disk, pending>>
 faults == <<crashes, drops>>
-vars == <<processVariables, diskVariables, messages, cut, told, faults>>
+vars == <<processVariables, diskVariables, messages, arrived, cut, told,
+          faults>>
+
+Receivable == messages \union arrived
 
 (***************************************************************************)
 (* Where t stands; and while it is undecided whom the process follows      *)
@@ -265,10 +269,14 @@ Apart(p, q, side) == p # Client /\ (p \in side) # (q \in side)
 Deliverable(S, running, side) ==
   {m \in S : (Recovery \/ m.to \in running) /\ ~Apart(m.from, m.to, side)}
 
+Remember(received) ==
+  arrived' = IF Duplicates THEN arrived \union received ELSE arrived
+
 Hear(said, received) ==
   LET outputs == {s \in Range(said) : s.type = "Output"}
   IN  /\ messages' = (messages \ received) \union
            Deliverable(Range(said) \ outputs, up, cut)
+      /\ Remember(received)
       /\ told' = [t \in Transactions |-> [fact \in Facts |->
            told[t][fact] \union {s.from : s \in
              {o \in outputs : o.transaction = t /\ o.fact = fact}}]]
@@ -291,13 +299,14 @@ WriteAndSay(p, input, written, said) ==
       forced == {i \in DOMAIN queue : queue[i].forced}
       waiting == UNION {Range(queue[i].waiting) : i \in DOMAIN queue}
       new == SelectSeq(said, LAMBDA s : s \notin waiting)
-      received == IF Duplicates THEN {} ELSE input
+      received == IF Accurate THEN input ELSE {}
       synced == IF LostWrites = "none" THEN Len(queue)
                                        ELSE Last(forced \union {0})
   IN  IF LostWrites = "all" /\ forced # {}
         THEN /\ pending' = [pending EXCEPT ![p] =
                   [queue EXCEPT ![Last(forced)].waiting = @ \o new]]
              /\ messages' = messages \ received
+             /\ Remember(received)
              /\ UNCHANGED <<disk, told>>
         ELSE /\ disk' = [disk EXCEPT ![p] =
                   ApplyAll(@, SubSeq(queue, 1, synced))]
@@ -761,7 +770,7 @@ Refuse(m) ==
 (* Asynchronous timers fire whenever they are set.  Accurate ones fire     *)
 (* only at rest: where nothing is left to flush, and no message of a       *)
 (* process can arrive, so that they are longer than all that is on its     *)
-(* way.  A duplicate counts only if it has an effect.                      *)
+(* way.  They do not wait for duplicates.                                  *)
 (***************************************************************************)
 Receive(m) ==
   CASE m.type = "Prepare" -> CastVote(m)
@@ -776,8 +785,7 @@ Receive(m) ==
 
 AtRest ==
   /\ \A p \in Processes : pending[p] = <<>>
-  /\ \A m \in messages : m.from # Client /\ m.to \in up =>
-       Duplicates /\ ~ENABLED <<Receive(m)>>_vars
+  /\ \A m \in messages : m.from = Client \/ m.to \notin up
 
 MayFire == Accurate => AtRest
 
@@ -850,6 +858,7 @@ Crash(p) ==
   /\ begun' = IF p = Coordinator THEN 0 ELSE begun
   /\ pending' = [pending EXCEPT ![p] = <<>>]
   /\ messages' = Deliverable(messages, up', cut)
+  /\ arrived' = Deliverable(arrived, up', cut)
   /\ UNCHANGED <<disk, cut, told, drops>>
 
 (***************************************************************************)
@@ -862,7 +871,7 @@ Drop(m) ==
   /\ drops' = IF m.from \in up THEN drops + 1 ELSE drops
   /\ drops' <= DropsMax
   /\ messages' = messages \ {m}
-  /\ UNCHANGED <<processVariables, diskVariables, cut, told, crashes>>
+  /\ UNCHANGED <<processVariables, diskVariables, arrived, cut, told, crashes>>
 
 (***************************************************************************)
 (* A permanent partition begins.  The client reaches both sides.           *)
@@ -871,6 +880,7 @@ Partition(side) ==
   /\ Partitions /\ cut = {} /\ side # {}
   /\ cut' = side
   /\ messages' = Deliverable(messages, up, side)
+  /\ arrived' = Deliverable(arrived, up, side)
   /\ UNCHANGED <<processVariables, diskVariables, told, faults>>
 
 -----------------------------------------------------------------------------
@@ -890,28 +900,29 @@ Init ==
       /\ pending = [p \in Processes |->
            IF p = Coordinator /\ waits THEN <<Forced(started)>> ELSE <<>>]
       /\ messages = Request
+      /\ arrived = {}
       /\ cut = {}
       /\ told = [t \in Transactions |-> [fact \in Facts |-> {}]]
       /\ crashes = 0
       /\ drops = 0
 
 Next ==
-  \/ \E m \in messages : Begin(m)
-  \/ \E m \in messages : Work(m)
-  \/ \E m \in messages : RequestVotes(m)
-  \/ \E m \in messages : CastVote(m)
-  \/ \E m \in messages : CountVote(m)
-  \/ \E m \in messages : BecomeCommittable(m)
-  \/ \E m \in messages : CountAcknowledge(m)
-  \/ \E m \in messages : Learn(m)
-  \/ \E m \in messages : AcceptElection(m)
-  \/ \E m \in messages : Report(m)
-  \/ \E m \in messages : CountReport(m)
+  \/ \E m \in Receivable : Begin(m)
+  \/ \E m \in Receivable : Work(m)
+  \/ \E m \in Receivable : RequestVotes(m)
+  \/ \E m \in Receivable : CastVote(m)
+  \/ \E m \in Receivable : CountVote(m)
+  \/ \E m \in Receivable : BecomeCommittable(m)
+  \/ \E m \in Receivable : CountAcknowledge(m)
+  \/ \E m \in Receivable : Learn(m)
+  \/ \E m \in Receivable : AcceptElection(m)
+  \/ \E m \in Receivable : Report(m)
+  \/ \E m \in Receivable : CountReport(m)
   \/ \E p \in Processes : Recover(p)
-  \/ \E m \in messages : Answer(m)
-  \/ \E m \in messages : GiveUp(m)
-  \/ \E m \in messages : TellAgain(m)
-  \/ \E m \in messages : Refuse(m)
+  \/ \E m \in Receivable : Answer(m)
+  \/ \E m \in Receivable : GiveUp(m)
+  \/ \E m \in Receivable : TellAgain(m)
+  \/ \E m \in Receivable : Refuse(m)
   \/ \E t \in Transactions : Deadline(t)
   \/ \E p \in Processes, t \in Transactions : Resend(p, t)
   \/ \E p, q \in Processes, t \in Transactions : Suspect(p, q, t)
@@ -1041,6 +1052,7 @@ TypeOK ==
        /\ Range(pending[p][i].waiting) \subseteq Message \union Output
        /\ pending[p][i].forced \/ pending[p][i].waiting = <<>>
   /\ messages \subseteq Message \union Request
+  /\ arrived \subseteq Message
   /\ cut \subseteq Participants
   /\ told \in [Transactions -> [Facts -> SUBSET Processes]]
   /\ crashes \in 0..CrashesMax

@@ -6,6 +6,7 @@ use quorate::protocol::{Pending, Protocol};
 use quorate_actors::faults::Disk;
 use quorate_checker::GuardedState;
 use quorate_engine::search::actors::erased::ActorsState;
+use quorate_engine::search::erased::Key;
 use stateright::actor::{Envelope, Id};
 
 use super::value::Value;
@@ -54,8 +55,11 @@ impl<'a> State<'a> {
         }
     }
 
-    /// The messages in flight to actors.
+    /// The messages in flight to actors. Under a guard, those that have yet to arrive.
     pub fn messages<M: 'static>(&self) -> Vec<Envelope<&'a M>> {
+        if let Some(guard) = self.guard {
+            return guard.owed().keys().map(revealed).collect();
+        }
         let envelopes = self.actors.network.iter_all().map(|it| Envelope {
             src: it.src,
             dst: it.dst,
@@ -64,7 +68,24 @@ impl<'a> State<'a> {
         envelopes.collect()
     }
 
+    /// The messages that a guard lets arrive again.
+    pub fn arrived<M: 'static>(&self) -> Vec<Envelope<&'a M>> {
+        self.guard
+            .iter()
+            .flat_map(|it| &it.arrived)
+            .map(revealed)
+            .collect()
+    }
+
     pub fn history<H: 'static>(&self) -> &'a H {
         self.actors.history.revealed()
+    }
+}
+
+fn revealed<M: 'static>(envelope: &Envelope<Key>) -> Envelope<&M> {
+    Envelope {
+        src: envelope.src,
+        dst: envelope.dst,
+        msg: envelope.msg.revealed(),
     }
 }

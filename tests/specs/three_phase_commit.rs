@@ -167,6 +167,7 @@ fn render(instance: &Instance, state: &State<'_>) -> Variables {
         ("crashes", crashes.into()),
         ("drops", drops.into()),
         ("cut", process_ids(&cut)),
+        ("arrived", spec.messages(state.arrived())),
     ];
     spec.variables(state, variables)
 }

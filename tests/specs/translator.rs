@@ -2,7 +2,7 @@
 
 use quorate::protocol::{Pending, ProcessId, Protocol, RecordOf, Release};
 use quorate_actors::adapter::{Message, MessageOf};
-use stateright::actor::Id;
+use stateright::actor::{Envelope, Id};
 
 use super::state::{State, Variables};
 use super::value::{Fields, Value};
@@ -66,7 +66,17 @@ pub trait Translator<P: Protocol + Clone + 'static> {
             pending.push((self.id(of), Value::sequence(entries)));
             disks.push((self.id(of), self.disk(of, &state.storage(id))));
         }
-        let messages = state.messages::<MessageOf<P>>().into_iter().map(|it| {
+        let all = own.into_iter().chain([
+            ("up", Value::set(up)),
+            ("disk", Value::function(disks)),
+            ("pending", Value::function(pending)),
+            ("messages", self.messages(state.messages())),
+        ]);
+        all.map(|(name, value)| (name.to_owned(), value)).collect()
+    }
+
+    fn messages(&self, envelopes: Vec<Envelope<&MessageOf<P>>>) -> Value {
+        let messages = envelopes.into_iter().map(|it| {
             let (from, to) = (process(it.src), process(it.dst));
             match it.msg {
                 Message::Peer(message) => self.envelope(from, to, self.message(from, to, message)),
@@ -74,13 +84,7 @@ pub trait Translator<P: Protocol + Clone + 'static> {
                 other => panic!("an actor receives {other:?}"),
             }
         });
-        let all = own.into_iter().chain([
-            ("up", Value::set(up)),
-            ("disk", Value::function(disks)),
-            ("pending", Value::function(pending)),
-            ("messages", Value::set(messages)),
-        ]);
-        all.map(|(name, value)| (name.to_owned(), value)).collect()
+        Value::set(messages)
     }
 
     fn pending(&self, of: ProcessId, entry: &Pending<P>) -> Value {

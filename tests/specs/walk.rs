@@ -65,10 +65,9 @@ impl Wrapper for Guarded {
     }
 
     fn takes<S: Spec>(instance: &Instance, action: &GuardedAction) -> bool {
-        match action {
-            GuardedAction::Actors(action) => allows::<S>(instance, action),
-            GuardedAction::Partition(_) => true,
-        }
+        action
+            .of_actors()
+            .is_none_or(|it| allows::<S>(instance, it))
     }
 
     /// The guard has removed them.

@@ -8,6 +8,7 @@ use quorate_test_support::{
 use serde_json::{Value, json};
 
 use crate::program::run;
+use crate::scripted::{Do, On, lossy, script};
 
 const ELECTION: &str = env!("CARGO_BIN_EXE_election");
 
@@ -158,7 +159,11 @@ fn safety_alone_ignores_the_livelock() {
 #[test]
 fn the_default_memory_as_a_flag_overrides_the_limit_of_the_builder() {
     with_captured_output(|| {
-        let check = quorate_checker::actors(crate::scripted::random(1))
+        let counter = script(&[
+            (0, On::Start, &[Do::Set(0)]),
+            (0, On::Timer(0), &[Do::Become(1)]),
+        ]);
+        let check = quorate_checker::actors(lossy([counter.clone(), counter]))
             .deadlock_free(|_, _| true)
             .memory_limit(1);
         let status = |line: &str| check.clone().main_with_args(line.split(' '));

@@ -1,9 +1,7 @@
 //! Stateright's search with reductions, and its comparison with our own.
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
-use std::sync::{Arc, Mutex};
 
 use quorate_checker::check::AnyModel;
 use quorate_checker::report::{Outcome, Report, SAME_STATES};
@@ -12,8 +10,7 @@ use quorate_test_support::Text;
 use stateright::Expectation;
 use stateright::actor::{Actor, ActorModel, Id, Network, Out, model_timeout};
 
-use crate::scripted::{ANY, Do, On, Scripts, addressed, lossy, random, script};
-use crate::subsumption::{key, prefix};
+use crate::scripted::{ANY, Do, On, Scripts, addressed, lossy, script};
 use crate::{panic_of, property, steps_to_violate};
 
 pub fn confirm(check: &dyn AnyModel, threads: usize) -> Report {
@@ -30,62 +27,6 @@ pub fn confirm(check: &dyn AnyModel, threads: usize) -> Report {
 pub fn is_in_stateright() -> bool {
     let thread = std::thread::current();
     thread.name().is_some_and(|it| it.starts_with("checker-"))
-}
-
-fn compare_with_unreduced_search(seeds: std::ops::Range<u64>) {
-    let mut compared = 0;
-    for seed in seeds {
-        let Some(mut states) = prefix(seed) else {
-            continue;
-        };
-        let seen = Arc::new(Mutex::new(BTreeSet::new()));
-        let noted = Arc::clone(&seen);
-        let check = actors(random(seed)).always("noted", move |states, history| {
-            // Our engine evaluates the property too, but on another thread.
-            if is_in_stateright() {
-                noted
-                    .lock()
-                    .unwrap()
-                    .insert((states.to_vec(), history.clone()));
-            }
-            true
-        });
-        let report = confirm(&check, 1 + seed as usize % 3);
-        assert_eq!(
-            report.outcome(),
-            Outcome::AsExpected,
-            "seed {seed}: {report:?}"
-        );
-
-        let visible = states
-            .iter()
-            .map(|it| (it.actor_states.clone(), it.history.clone()));
-        assert_eq!(*seen.lock().unwrap(), visible.collect(), "seed {seed}");
-        states.retain(|it| !it.crashed.contains(&true));
-        let mut tuples = BTreeSet::new();
-        for mut state in states {
-            state.network = Network::new_unordered_duplicating([]);
-            tuples.insert(key(&state));
-        }
-        let reason = &property(&report, SAME_STATES).reason[0];
-        assert!(
-            reason.starts_with(&format!("{} state", tuples.len())),
-            "seed {seed}: {reason}"
-        );
-        compared += 1;
-    }
-    assert!(compared >= 20, "{compared}");
-}
-
-#[test]
-fn the_reduced_and_the_unreduced_search_reach_the_same_tuples_in_random_models() {
-    compare_with_unreduced_search(0..40);
-}
-
-#[test]
-#[ignore = "slow: .ci/nightly runs it"]
-fn the_reduced_and_the_unreduced_search_reach_the_same_tuples_in_many_random_models() {
-    compare_with_unreduced_search(40..2000);
 }
 
 /// The first actor announces a restart, because it then finds its saved state. The second answers

@@ -5,19 +5,15 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use quorate_checker::check::AnyModel;
 use quorate_checker::report::{Outcome, Report, SAME_WORST_CASES};
-use quorate_checker::{
-    Engine, Liveness, ModelCheck, PartialSynchrony, Running, Search, Settings, actors,
-};
+use quorate_checker::{Engine, Liveness, ModelCheck, PartialSynchrony, Running, Settings, actors};
 use quorate_test_support::Text;
 use stateright::actor::LossyNetwork;
 
 use crate::confirmation::is_in_stateright;
-use crate::durations::{GOAL, answer_of, milliseconds, report_of};
-use crate::durations_random::random_model;
-use crate::integer_clocks::Answer;
+use crate::durations::{GOAL, milliseconds};
 use crate::scripted::Do::*;
 use crate::scripted::On::*;
-use crate::scripted::{ANY, Scripted, Scripts, addressed, lossy, script};
+use crate::scripted::{ANY, Scripted, Scripts, lossy, script};
 use crate::{panic_of, property};
 
 type Check = ModelCheck<PartialSynchrony<Scripted, (), BTreeSet<u8>>>;
@@ -176,75 +172,4 @@ fn what_stateright_cannot_confirm_is_named() {
         assert_eq!(report.outcome(), Outcome::NotExhausted, "{cause}");
         report.properties[0].reason.concat().assert_contains(cause);
     }
-}
-
-/// Returns our engine's answer, after Stateright has confirmed it.
-fn confirmed_answer(seed: u64, tuples_max: usize) -> Option<Answer> {
-    let mut random = fastrand::Rng::with_seed(seed);
-    let (model, level) = (random_model(&mut random), random.u32(1..5));
-    let [
-        has_trigger,
-        is_ordered,
-        has_client,
-        has_down,
-        is_deaf,
-        has_due,
-    ] = [0; 6].map(|_| random.u8(..3) == 0);
-    let early = random.u8(..3);
-    let sum = |running: &Running<'_, Scripted>| running.iter().map(|it| *it.1).sum::<u32>();
-    let goal = move |running: &Running<'_, Scripted>| sum(running) >= level;
-    let mut liveness = if has_trigger {
-        Liveness::leads_to(GOAL, move |running| sum(running) + 2 >= level, goal)
-    } else {
-        Liveness::eventually_always(GOAL, goal)
-    };
-    if has_client {
-        liveness = liveness.with_client(milliseconds(3), [0, 2].map(|it| addressed(3, it, 1)));
-    }
-    if has_down {
-        liveness = liveness.tolerating(1, [2]);
-    }
-    let mut check = timed(model.max_crashes(has_down.into()))
-        .postpone("some timers", move |timer| *timer + 1 != early)
-        .liveness(liveness.within(milliseconds(12)));
-    if is_ordered {
-        check = check.ordered_links();
-    }
-    if is_deaf {
-        check = match seed % 3 {
-            0 => check.deaf(1),
-            1 => check.broken_link(0, 1),
-            _ => check.broken_one_way(2, 1),
-        };
-    }
-    if has_due {
-        check = check.due(|running, id, _| usize::from(id) != 0 || *running[1].1 != 1);
-    }
-    let alone = report_of(&check, Search::Automatic);
-    alone.tuples.filter(|it| *it <= tuples_max)?;
-    let answer = answer_of(&alone, GOAL).ok()?;
-    let report = confirm(&check);
-    assert_eq!(answer_of(&report, GOAL), Ok(answer), "seed {seed}");
-    let verdict = property(&report, SAME_WORST_CASES);
-    assert_eq!(verdict.holds, Some(true), "seed {seed}: {verdict:?}");
-    Some(answer)
-}
-
-#[test]
-fn both_checkers_agree_on_random_models_with_timers() {
-    let answers = BTreeSet::from_iter((0..40).filter_map(|seed| confirmed_answer(seed, 10)));
-    assert!(
-        answers.contains(&Answer::Violated) && answers.len() >= 3,
-        "{answers:?}"
-    );
-}
-
-#[test]
-#[ignore = "slow: .ci/nightly runs it"]
-fn both_checkers_agree_on_many_random_models_with_timers() {
-    let answers = BTreeSet::from_iter((40..300).filter_map(|seed| confirmed_answer(seed, 60)));
-    assert!(
-        answers.contains(&Answer::NeverDue) && answers.len() >= 10,
-        "{answers:?}"
-    );
 }

@@ -16,7 +16,7 @@ use crate::durations::{GOAL, report_of};
 use crate::sampling::settings;
 use crate::scripted::Do::*;
 use crate::scripted::On::*;
-use crate::scripted::{ANY, Scripted, Scripts, addressed, lossy, random, script};
+use crate::scripted::{ANY, Scripted, Scripts, addressed, lossy, script};
 use crate::{property, steps_to_violate};
 
 fn lossless(actors: impl IntoIterator<Item = Scripted>) -> Scripts {
@@ -161,82 +161,4 @@ fn some_walk_delivers_twelve_copies_of_a_message() {
             12
         );
     }
-}
-
-/// The faults that a model allows.
-#[derive(Clone, Copy, Debug)]
-struct Faults {
-    /// 0 is ordered, 1 also reorders, and 2 also duplicates.
-    network: u8,
-    is_lossy: bool,
-    crashes: usize,
-}
-
-impl Faults {
-    fn all() -> Vec<Self> {
-        let all = itertools::iproduct!(0..3, [false, true], 0..2);
-        let faults = |(network, is_lossy, crashes)| Self {
-            network,
-            is_lossy,
-            crashes,
-        };
-        all.map(faults).collect()
-    }
-
-    fn includes(self, fewer: Self) -> bool {
-        self.network >= fewer.network
-            && self.is_lossy >= fewer.is_lossy
-            && self.crashes >= fewer.crashes
-    }
-
-    /// The verdicts on an invariant, a plain `eventually` and a goal under partial synchrony.
-    fn verdicts(self, seed: u64) -> [Option<bool>; 3] {
-        let model = || {
-            let request = [addressed(2, 0, 0)];
-            let network = match self.network {
-                0 => Network::new_ordered(request),
-                1 => Network::new_unordered_nonduplicating(request),
-                _ => Network::new_unordered_duplicating(request),
-            };
-            let losses = [LossyNetwork::No, LossyNetwork::Yes][usize::from(self.is_lossy)];
-            let model = random(seed).init_network(network);
-            model.lossy_network(losses).max_crashes(self.crashes)
-        };
-        let moves = |_: &Scripts, state: &State| *state.actor_states[1] > 0;
-        let plain = actors(model().property(Expectation::Eventually, GOAL, moves))
-            .always("safe", |it, _| *it[0] + *it[1] < 4);
-        let stays = Liveness::eventually_always(GOAL, |it: &Running<'_, Scripted>| *it[1].1 > 0);
-        let phased = actors(model()).partial_synchrony().liveness(stays);
-        let plain = plain.state_limit(1500).thread_limit(1).check();
-        let phased = phased.state_limit(1500).thread_limit(1).check();
-        [(&plain, "safe"), (&plain, GOAL), (&phased, GOAL)].map(|it| property(it.0, it.1).holds)
-    }
-}
-
-fn assert_that_more_faults_never_help(seeds: std::ops::Range<u64>) {
-    let mut compared = [0; 3];
-    for seed in seeds {
-        let all = Vec::from_iter(Faults::all().into_iter().map(|it| (it, it.verdicts(seed))));
-        for ((more, with_more), (fewer, with_fewer)) in itertools::iproduct!(&all, &all) {
-            for kind in 0..3 {
-                if more.includes(*fewer) && with_more[kind] == Some(true) {
-                    let context = format!("seed {seed}, kind {kind}: {more:?} and {fewer:?}");
-                    assert_ne!(with_fewer[kind], Some(false), "{context}");
-                    compared[kind] += usize::from(more.network == 2 && fewer.network < 2);
-                }
-            }
-        }
-    }
-    assert!(compared.iter().all(|count| *count > 0), "{compared:?}");
-}
-
-#[test]
-fn what_holds_with_more_faults_also_holds_with_fewer_in_random_models() {
-    assert_that_more_faults_never_help(0..12);
-}
-
-#[test]
-#[ignore = "slow: .ci/nightly runs it"]
-fn what_holds_with_more_faults_also_holds_with_fewer_in_many_random_models() {
-    assert_that_more_faults_never_help(12..400);
 }

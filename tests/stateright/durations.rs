@@ -10,7 +10,7 @@ use quorate_test_support::Text;
 use stateright::Expectation::Eventually;
 use stateright::actor::{LossyNetwork, Network};
 
-use crate::integer_clocks::Answer::{self, Unbounded, Violated, Within};
+use self::Answer::{Unbounded, Violated, Within};
 use crate::scripted::Do::*;
 use crate::scripted::On::*;
 use crate::scripted::{ANY, Scripted, Scripts, addressed, lossy, script};
@@ -31,6 +31,14 @@ pub fn report_of(check: &impl AnyModel, search: Search) -> Report {
     };
     let named = ("model", String::new(), serde_json::json!({}));
     check.check_instance(named, &settings)
+}
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Answer {
+    NeverDue,
+    Within(u32),
+    Unbounded,
+    Violated,
 }
 
 /// The verdict with its worst case, or the reason why it is undecided.

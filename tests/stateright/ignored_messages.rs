@@ -8,12 +8,11 @@ use std::marker::PhantomData;
 
 use quorate_checker::check::AnyModel;
 use quorate_checker::{
-    Condition, Fairness, Liveness, ModelCheck, Property, Quorate, Running, Settings, actors,
-    explore,
+    Condition, Fairness, Liveness, ModelCheck, Property, Quorate, Running, actors,
 };
 use quorate_test_support::Text;
 use stateright::actor::{
-    Actor, ActorModel, ActorModelAction, ActorModelState, Envelope, Id, LossyNetwork, Network, Out,
+    Actor, ActorModel, ActorModelAction, ActorModelState, Id, LossyNetwork, Network, Out,
     model_timeout,
 };
 use stateright::util::HashableHashSet;
@@ -23,7 +22,7 @@ use crate::duplicates::simulate;
 use crate::durations::GOAL;
 use crate::scripted::Do::*;
 use crate::scripted::On::*;
-use crate::scripted::{ANY, Scripted, Scripts, addressed, lossy, random, script};
+use crate::scripted::{ANY, Scripted, Scripts, addressed, lossy, script};
 use crate::{panic_of, property};
 
 type State = ActorModelState<Scripted, BTreeSet<u8>>;
@@ -361,147 +360,43 @@ fn twenty_messages_of_which_any_reaches_the_goal_need_few_states() {
     check.state_limit(100).assert_properties();
 }
 
-/// A real network without losses, which takes no shortcut. It keeps each message that may still
-/// arrive, and lists the copies that must.
-struct RealNetwork(Scripts);
-
-#[derive(Clone, Debug, Hash, PartialEq)]
-struct Real {
-    actors: State,
-    /// Sorted. On a duplicating network, equal messages count as one.
-    owed: Vec<Envelope<u8>>,
-}
-
-impl RealNetwork {
-    fn duplicates(&self) -> bool {
-        matches!(self.0.init_network, Network::UnorderedDuplicating(..))
-    }
-
-    /// Moves the messages of `actors` to `owed`, and keeps those of `kept` in a duplicating network.
-    fn settled(&self, mut actors: State, mut owed: Vec<Envelope<u8>>, kept: &Network<u8>) -> Real {
-        owed.extend(actors.network.iter_all().map(|it| it.to_cloned_msg()));
-        owed.sort();
-        if self.duplicates() {
-            owed.dedup();
-            let all = kept.iter_all().map(|it| it.to_cloned_msg());
-            actors.network = Network::new_unordered_duplicating(all.chain(owed.clone()));
-        } else {
-            actors.network = Network::new_unordered_nonduplicating(owed.clone());
-        }
-        Real { actors, owed }
-    }
-}
-
-impl Model for RealNetwork {
-    type State = Real;
-    /// An action, and whether it delivers a duplicate.
-    type Action = (Action, bool);
-
-    fn init_states(&self) -> Vec<Real> {
-        let initial = self.0.init_states().remove(0);
-        vec![self.settled(initial, Vec::new(), &Network::new_unordered_duplicating([]))]
-    }
-
-    fn actions(&self, state: &Real, actions: &mut Vec<Self::Action>) {
-        let mut all = Vec::new();
-        self.0.actions(&state.actors, &mut all);
-        for action in all {
-            let is_duplicate = matches!(action, ActorModelAction::Deliver { src, dst, msg }
-                if !state.owed.contains(&Envelope { src, dst, msg }));
-            actions.push((action, is_duplicate));
-        }
-    }
-
-    fn next_state(&self, state: &Real, (action, _): Self::Action) -> Option<Real> {
-        let (mut emptied, mut owed) = (state.actors.clone(), state.owed.clone());
-        emptied.network = Network::new_unordered_duplicating([]);
-        let mut next = self.0.next_state(&emptied, action.clone());
-        if let ActorModelAction::Deliver { src, dst, msg } = action {
-            if state.actors.crashed[usize::from(dst)] {
-                return None;
-            }
-            if let Some(at) = owed.iter().position(|it| *it == Envelope { src, dst, msg }) {
-                owed.remove(at);
-            }
-            next.get_or_insert(emptied);
-        }
-        Some(self.settled(next?, owed, &state.actors.network))
-    }
-}
-
-/// The verdicts of brute force on `goal`: eventually, and infinitely often.
-fn by_brute_force(model: Scripts, goal: fn(&State) -> bool) -> [Option<bool>; 2] {
-    let each = Fairness::weak("each", |_: &RealNetwork, (action, is_duplicate)| {
-        let [kind, one, other, value] = match *action {
-            ActorModelAction::Deliver { .. } if *is_duplicate => return None,
-            ActorModelAction::Deliver { src, dst, msg } => [0, src.into(), dst.into(), msg.into()],
-            ActorModelAction::Timeout(id, timer) => [1, id.into(), 0, timer.into()],
-            ActorModelAction::Recover(id) => [2, id.into(), 0, 0],
-            ActorModelAction::SelectRandom { actor, .. } => [3, actor.into(), 0, 0],
-            ActorModelAction::Crash(_) | ActorModelAction::Drop(_) => return None,
-        };
-        Some((kind << 24 | one << 16 | other << 8 | value) as u64)
-    });
-    let reached = move |_: &RealNetwork, it: &Real| goal(&it.actors);
-    let properties = [
-        Property::holds("eventually", Condition::eventually(reached)),
-        Property::holds("often", Condition::infinitely_often(reached)),
-    ];
-    let settings = Settings {
-        threads: 1,
-        states_max: 3000,
-        ..Settings::default()
+/// The client sends a request and a wake-up call together. The server accepts the request until the
+/// wake-up call arrives, and asks for both again when its timer fires.
+#[test]
+fn a_lossy_network_does_not_hold_a_message_back_until_it_has_an_effect() {
+    let client = script(&[(ANY, Message(2), &[Send(1, 0), Send(1, 1)])]);
+    let server = script(&[
+        (0, Start, &[Set(0), Set(1)]),
+        (0, Timer(0), &[Become(1), Set(0)]),
+        (1, Timer(1), &[Send(0, 2), Set(1)]),
+        (0, Timer(1), &[Set(1)]),
+        (1, Timer(0), &[Send(0, 2), Set(0)]),
+        (1, Message(0), &[Become(2)]),
+        (1, Message(1), &[Become(0)]),
+    ]);
+    let is_served = |_: &Scripts, state: &State| *state.actor_states[1] == 2;
+    let model = || {
+        lossy([client.clone(), server.clone()]).property(Expectation::Eventually, GOAL, is_served)
     };
-    let found = explore(&RealNetwork(model), &properties, &[each], &settings);
-    [0, 1].map(|at| found.exhausted().then(|| found.verdicts[at].holds()))
-}
-
-fn assert_agreement_with_brute_force(seeds: impl Iterator<Item = u64>) {
-    let goal = |state: &State| *state.actor_states[1] > 0;
-    let mut compared = BTreeSet::new();
-    for (seed, duplicates) in itertools::iproduct!(seeds, [false, true]) {
-        let model = || {
-            let request = [addressed(2, 0, 0)];
-            let network = if duplicates {
-                Network::new_unordered_duplicating(request)
-            } else {
-                Network::new_unordered_nonduplicating(request)
-            };
-            random(seed)
-                .lossy_network(LossyNetwork::No)
-                .init_network(network)
-        };
-        let expected = by_brute_force(model(), goal);
-        let reached = move |_: &Scripts, state: &State| goal(state);
-        let conditions = [
-            Condition::eventually(reached),
-            Condition::infinitely_often(reached),
-        ];
-        for (condition, expected) in conditions.into_iter().zip(expected) {
-            for check in [ModelCheck::new(model()), actors(model())] {
-                let check = check.property(Property::holds(GOAL, condition.clone()));
-                let report = check.state_limit(3000).thread_limit(1).check();
-                if let (Some(expected), Some(holds)) = (expected, property(&report, GOAL).holds) {
-                    assert_eq!(
-                        holds, expected,
-                        "seed {seed}, duplicates {duplicates}: {condition:?}"
-                    );
-                    compared.insert((duplicates, holds));
-                }
-            }
-        }
+    for check in [
+        actors(model()),
+        ModelCheck::new(model()),
+        ModelCheck::erased(model()),
+    ] {
+        let report = check.check();
+        assert_eq!(property(&report, GOAL).holds, Some(false));
+        property(&report, GOAL)
+            .reason
+            .concat()
+            .assert_contains("and ignores it");
     }
-    assert_eq!(compared.len(), 4, "{compared:?}");
-}
-
-#[test]
-fn the_search_of_arrivals_agrees_with_brute_force_on_random_models() {
-    // In the model of seed 294, the verdict depends on an ignored message.
-    assert_agreement_with_brute_force((0..12).chain([294]));
-}
-
-#[test]
-#[ignore = "slow: .ci/nightly runs it"]
-fn the_search_of_arrivals_agrees_with_brute_force_on_many_random_models() {
-    assert_agreement_with_brute_force(12..600);
+    assert!(
+        model()
+            .quorate()
+            .spawn_bfs()
+            .join()
+            .discovery(GOAL)
+            .is_some()
+    );
+    actors(model()).assume_redelivery().assert_properties();
 }

@@ -1,73 +1,15 @@
-//! The search that merges states, compared with the search that does not.
+//! The search that merges states.
 
-use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use itertools::iproduct;
 use quorate_checker::check::AnyModel;
 use quorate_checker::{Liveness, ModelCheck, Search, Settings};
 
 use crate::durations::report_of;
 use crate::property;
-use crate::rounds::{Seen, noting, random_model};
 use crate::scripted::Do::*;
 use crate::scripted::On::*;
 use crate::scripted::{ANY, Scripts, lossy, script};
-
-const NAMES: [&str; 4] = ["safe", "pair", "step", "joint"];
-
-fn compare_random(seeds: std::ops::Range<u64>) {
-    let mut cases = BTreeSet::new();
-    for seed in seeds {
-        let make = |seen: &Seen| {
-            let random = &mut fastrand::Rng::with_seed(seed);
-            let model = random_model(random);
-            let [one, two] = [(); 2].map(|()| random.u32(1..6));
-            noting(model, seen)
-                .invariant("safe", |it| {
-                    it.each_pair(|own| *own, move |a, b| (*a, *b) != (one, two))
-                })
-                .witness("pair", |it| {
-                    it.some_pair(|own| *own, move |a, b| (*a, *b) == (one, two))
-                })
-                .every_change("step", move |before, after| (*before, *after) != (one, two))
-                .invariant("joint", |it| {
-                    it.jointly(|own| *own, move |all, _| all.iter().any(|it| **it < one))
-                })
-                .partial_synchrony()
-        };
-        let [real, met] = [(); 2].map(|()| Seen::default());
-        let exact = report_of(&make(&real), Search::Automatic);
-        let merged = report_of(&make(&met).merging(), Search::Automatic);
-        assert!(
-            real.lock().unwrap().is_subset(&met.lock().unwrap()),
-            "seed {seed}"
-        );
-        assert_ne!(
-            property(&exact, "safe").holds,
-            property(&exact, "pair").holds
-        );
-        for name in NAMES {
-            let holds = property(&merged, name).holds;
-            assert_eq!(holds, property(&exact, name).holds, "seed {seed}: {name}");
-            if merged.is_merged {
-                cases.insert((name, holds));
-            }
-        }
-    }
-    assert_eq!(cases, iproduct!(NAMES, [Some(false), Some(true)]).collect());
-}
-
-#[test]
-fn merging_loses_no_state_and_changes_no_verdict_of_random_models() {
-    compare_random(0..60);
-}
-
-#[test]
-#[ignore = "slow: .ci/nightly runs it"]
-fn merging_loses_no_state_and_changes_no_verdict_of_many_random_models() {
-    compare_random(60..4000);
-}
 
 /// The first actor sends one of two messages, and forgets which. The second needs both for state 5.
 fn either_message() -> Scripts {

@@ -5,8 +5,8 @@ use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use quorate_checker::{ModelCheck, Settings, explore};
-use quorate_test_support::with_captured_output;
+use quorate_checker::{Condition, ModelCheck, Settings, explore};
+use quorate_test_support::{Text, with_captured_output};
 use stateright::{Model, Property};
 
 /// A graph whose states own memory. Node 0 is the initial state.
@@ -18,8 +18,6 @@ struct Graph {
     hashes: usize,
     /// Whether every step gives another hash to its target, which is not deterministic.
     is_erratic: bool,
-    /// The bytes that each state owns besides.
-    ballast: usize,
     /// Each state has a reference to these.
     counts: Arc<Counts>,
 }
@@ -34,7 +32,6 @@ struct Counts {
 struct Node {
     number: usize,
     hash: usize,
-    _ballast: Vec<u8>,
     counts: Arc<Counts>,
 }
 
@@ -63,7 +60,6 @@ impl Graph {
         Node {
             number,
             hash: number % self.hashes,
-            _ballast: vec![1; self.ballast],
             counts: Arc::clone(&self.counts),
         }
     }
@@ -159,25 +155,28 @@ fn the_function_explore_tells_apart_late_states_with_equal_hashes() {
 }
 
 #[test]
-fn recomputed_states_that_fill_the_memory_make_the_search_trust_hashes() {
+fn a_search_that_fills_its_memory_never_begins_to_trust_hashes() {
     with_captured_output(|| {
-        // Only the last level leads back, and it has no new successor.
-        let (chains, length) = (64, 64);
-        let mut edges = vec![Vec::new()];
-        for _ in 0..chains {
-            let (first, last) = (edges.len(), edges.len() + length - 1);
-            edges[0].push(first);
-            edges.extend((first..last).map(|node| vec![node + 1]));
-            edges.push(Vec::from_iter(first..last));
+        let mut undecided = 0;
+        for megabytes in [1, 4, 16, 32, 1024] {
+            // The last states have the hashes of the first ones.
+            let mut graph = chain(100_002, []);
+            graph.hashes = 100_000;
+            let anything = Condition::always(|_, _| true);
+            let check =
+                ModelCheck::new(graph).property(quorate_checker::Property::holds("it", anything));
+            let report = check.thread_limit(1).memory_limit(megabytes << 20).check();
+            if report.exhausted {
+                assert_eq!(report.states.unique, 100_002, "{megabytes} MiB");
+            } else {
+                crate::property(&report, "it")
+                    .reason
+                    .concat()
+                    .assert_contains("`trust_hash`");
+                undecided += 1;
+            }
         }
-        let mut graph = Graph::new(edges);
-        graph.ballast = 32 << 10;
-        let counts = Arc::clone(&graph.counts);
-        let check = ModelCheck::new(graph).thread_limit(1);
-        let report = check.memory_limit(64 << 20).assert_properties();
-        assert_eq!(report.states.unique, 1 + chains * length);
-        let alive = counts.states_alive_max.load(Ordering::Relaxed);
-        assert!(alive < 2048, "{alive} states were alive at once");
+        assert!((1..5).contains(&undecided), "{undecided}");
     });
 }
 

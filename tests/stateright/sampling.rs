@@ -6,20 +6,18 @@ use std::time::Duration;
 use itertools::Itertools;
 use quorate_checker::report::Outcome;
 use quorate_checker::{
-    Beginning, Condition, Liveness, ModelCheck, PartialSynchrony, Property, Running, SampleReport,
-    Sampling, Search,
+    Beginning, Condition, Liveness, ModelCheck, PartialSynchrony, Property, SampleReport, Sampling,
 };
 use quorate_test_support::Text;
 use stateright::Expectation::Always;
 use stateright::actor::Envelope;
 
-use crate::durations::{GOAL, milliseconds, report_of};
-use crate::durations_random::random_model;
+use crate::durations::{GOAL, milliseconds};
 use crate::program::run;
 use crate::property;
 use crate::scripted::Do::*;
 use crate::scripted::On::*;
-use crate::scripted::{ANY, Scripted, Scripts, addressed, lossy, script};
+use crate::scripted::{ANY, Scripted, Scripts, lossy, script};
 
 pub type Check = ModelCheck<PartialSynchrony<Scripted, (), std::collections::BTreeSet<u8>>>;
 
@@ -207,59 +205,6 @@ fn an_unusable_duration_is_refused_and_a_panic_has_its_seed() {
         .panic
         .unwrap()
         .assert_contains_all(&["out of bounds", "seed 0"]);
-}
-
-/// The longest sampled time as a share of the exhaustive worst case, if the model has one.
-fn share_of_worst_case(seed: u64) -> Option<f64> {
-    let random = &mut fastrand::Rng::with_seed(seed);
-    let (mut check, level) = (timed(random_model(random).max_crashes(1)), random.u32(1..5));
-    let reaches =
-        |level| move |all: &Running<'_, Scripted>| all.iter().map(|it| *it.1).sum::<u32>() >= level;
-    let mut liveness = match random.bool() {
-        true => Liveness::leads_to(GOAL, reaches(level.saturating_sub(2)), reaches(level)),
-        false => Liveness::eventually_always(GOAL, reaches(level)),
-    };
-    if random.bool() {
-        liveness = liveness.with_client(milliseconds(3), [0, 2].map(|it| addressed(3, it, 1)));
-    }
-    let mut settings = settings([0, 0], &[Beginning::Start, Beginning::Faults]);
-    (settings.runs, settings.horizon) = (40, milliseconds(100));
-    if seed.is_multiple_of(2) {
-        (check, settings.from) = (
-            check.timed_from_start().assume_no_transient_faults(),
-            vec![Beginning::Start],
-        );
-    }
-    let check = check
-        .liveness(liveness.tolerating(random.usize(..2), [2]))
-        .state_limit(300);
-    let worst = report_of(&check, Search::Automatic)
-        .worst_cases
-        .first()?
-        .time?;
-    let all = check
-        .sample(&settings)
-        .unwrap()
-        .distributions
-        .into_iter()
-        .filter(|it| it.runs > 0);
-    let longest = all.map(|it| it.max.unwrap_or(settings.horizon)).max()?;
-    assert!(longest <= worst, "seed {seed}: {longest:?} > {worst:?}");
-    Some(longest.div_duration_f64(worst))
-}
-
-#[test]
-fn without_delays_no_sampled_run_of_a_random_model_exceeds_the_worst_case() {
-    for first in [0, 1] {
-        let shares = (first..300)
-            .step_by(2)
-            .filter_map(share_of_worst_case)
-            .collect_vec();
-        assert!(
-            shares.iter().filter(|it| **it > 0.9).count() >= 5,
-            "{shares:?}"
-        );
-    }
 }
 
 #[test]

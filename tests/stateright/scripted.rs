@@ -4,9 +4,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use stateright::actor::{
-    Actor, ActorModel, Envelope, Id, LossyNetwork, Network, Out, model_timeout,
-};
+use stateright::actor::{Actor, ActorModel, Envelope, Id, LossyNetwork, Out, model_timeout};
 
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub enum On {
@@ -101,50 +99,6 @@ pub fn lossy(actors: impl IntoIterator<Item = Scripted>) -> Scripts {
     ActorModel::new((), BTreeSet::new())
         .actors(actors)
         .lossy_network(LossyNetwork::Yes)
-}
-
-/// Two actors with three states each. Messages mostly cause higher ones, so most exchanges end.
-pub fn random(seed: u64) -> Scripts {
-    let mut random = fastrand::Rng::with_seed(seed);
-    let mut actor = |me: usize| {
-        let inputs = [
-            On::Start,
-            On::Message(0),
-            On::Message(1),
-            On::Message(2),
-            On::Timer(0),
-            On::Timer(1),
-            On::Random(0),
-            On::Random(1),
-        ];
-        let mut rules = BTreeMap::new();
-        for (state, on) in (0..3).flat_map(|state| inputs.map(|on| (state, on))) {
-            let sent = match on {
-                On::Message(message) if random.u8(..12) > 0 => message + 1,
-                _ => random.u8(..2),
-            };
-            let timers = 1 + u8::from(me == 0);
-            let possible = [
-                (45, Do::Become(random.u8(..3).max(random.u8(..3)))),
-                (35, Do::Send(if sent == 3 { 2 } else { 1 - me }, sent)),
-                (30, Do::Set(random.u8(..timers))),
-                (10, Do::Cancel(random.u8(..timers))),
-                (if me == 1 { 4 } else { 0 }, Do::Choose(0, 1)),
-                (if me == 0 { 20 } else { 0 }, Do::Save),
-            ];
-            let does = possible
-                .into_iter()
-                .filter(|(percent, _)| random.u8(..100) < *percent);
-            rules.insert((state, on), does.map(|it| it.1).collect());
-        }
-        Scripted(rules)
-    };
-    let request = addressed(2, 0, 0);
-    lossy([actor(0), actor(1)])
-        .init_network(Network::new_unordered_duplicating([request]))
-        .max_crashes((seed % 2) as usize)
-        .record_msg_in(|_, history, it| (*it.msg == 2).then(|| history | &[2].into()))
-        .record_msg_out(|_, history, it| (*it.msg == 3).then(|| history | &[3].into()))
 }
 
 /// A message from actor `src` to actor `dst`.

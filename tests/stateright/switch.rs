@@ -5,14 +5,13 @@ use std::hash::{Hash, Hasher};
 use std::time::Duration;
 
 use quorate_checker::{Condition, ModelCheck, Property, Quorate, QuorateBuilder, actors};
+use quorate_reference::{Case, Transport};
 use quorate_test_support::{Text, output_of_test, with_captured_output};
 use stateright::Expectation::{self, Always, Eventually, Sometimes};
-use stateright::actor::ActorModel;
 use stateright::report::WriteReporter;
 use stateright::util::HashableHashSet;
 use stateright::{Checker, HasDiscoveries, Model};
 
-use crate::scripted::random;
 use crate::{panic_of, property};
 
 /// Starts in 0. An action names its target, and states from 100 on are outside the boundary. The
@@ -272,11 +271,7 @@ fn a_goal_is_lost_exactly_where_a_naive_search_says() {
 }
 
 #[test]
-fn neither_a_shared_name_nor_a_run_to_a_bound_makes_an_assertion_pass() {
-    let mut model = ActorModel::<()>::new((), ()).property(Always, "p", |_, _| true);
-    (model.properties).push(stateright::Property::always("p", |_, _| false));
-    panic_of(|| model.quorate().spawn_bfs().join().assert_properties())
-        .assert_contains("Unexpected");
+fn a_run_to_a_bound_does_not_make_an_assertion_pass() {
     let bounded = Property::fails("q", Condition::eventually(|_, it| *it == 2));
     let check = on(&CHAIN, Eventually).property(bounded.bounded(|_, it| *it == 1));
     failure(check).assert_contains("\"q\" not found");
@@ -297,12 +292,18 @@ fn a_goal_that_may_lie_beyond_a_bound_is_undecided() {
 
 #[test]
 fn the_searches_of_actors_agree_on_lost_goals_and_partial_synchrony_refuses_them() {
+    let random = |seed| {
+        let mut case = Case::random(&mut fastrand::Rng::with_seed(seed));
+        case.transport = Transport::Duplicating;
+        case.model()
+    };
     let mut verdicts = BTreeSet::new();
     let builders = [ModelCheck::new, actors, |it| actors(it).ignore_network()];
     for seed in 0..20 {
         let [plain, typed, reduced] = builders.map(|new| {
-            let check = new(random(seed)).stays_reachable("goal", |_, it| *it.actor_states[0] == 1);
-            let report = check.depth(if seed < 10 { 5 } else { usize::MAX }).check();
+            let check =
+                new(random(seed)).stays_reachable("goal", |_, it| it.actor_states[0].level == 1);
+            let report = check.depth(4).check();
             let it = property(&report, "goal");
             (
                 it.holds,

@@ -358,71 +358,6 @@ fn with_properties(model: Peers) -> ModelCheck<Peers> {
         })
 }
 
-fn random_safety(seed: u64) -> Check {
-    let model = peers(3, random_rules(&mut fastrand::Rng::with_seed(seed))).max_crashes(0);
-    with_properties(model)
-        .stop_early(false)
-        .partial_synchrony()
-        .interchangeable(0..3)
-}
-
-fn random_check(seed: u64) -> Check {
-    let mut random = fastrand::Rng::with_seed(seed);
-    let rules = random_rules(&mut random);
-    let (count, level) = (2 + usize::from(seed.is_multiple_of(4)), random.u8(2..5));
-    let sum = |running: &Running<'_, Peer>| running.iter().map(|it| it.1.0).sum::<u8>();
-    let mut liveness = Liveness::eventually_always(GOAL, move |running| sum(running) >= level);
-    if random.bool() {
-        liveness = liveness.tolerating(1, 0..count);
-    }
-    if random.bool() {
-        liveness = liveness.with_client(milliseconds(3), (0..count).map(request));
-    }
-    let check = with_properties(peers(count, rules));
-    let check = check.stop_early(false).partial_synchrony().with_durations();
-    let check = check.interchangeable(0..count).liveness(liveness);
-    match random.bool() || count > 2 {
-        true => (check.postpone("timers", |()| true)).safety_after_stabilisation(),
-        false => check,
-    }
-}
-
-fn compare_random(seeds: std::ops::Range<u64>) {
-    let count = seeds.clone().count();
-    let reports = seeds.filter_map(|seed| {
-        let checks = [random_check(seed), random_check(seed).without_symmetry()];
-        let [with, without] = checks.map(|it| report_of(&it, Search::Automatic));
-        // The search gives up on a long run of new states, and symmetry makes such runs shorter.
-        let mut reasons = without.properties.iter().flat_map(|it| &it.reason);
-        if reasons.any(|it| it.contains("keeps reaching new states")) {
-            return None;
-        }
-        assert_eq!(results(&with), results(&without), "seed {seed}");
-        with.symmetry
-            .as_ref()
-            .unwrap()
-            .assert_contains("permutations");
-        Some(with)
-    });
-    let reports = reports.collect_vec();
-    assert!(reports.len() * 20 >= count * 19, "{}", reports.len());
-    for (name, holds) in iproduct!([GOAL, "levels rise", "somebody is not told"], [false, true]) {
-        let mut verdicts = reports.iter().map(|it| property(it, name).holds);
-        assert!(verdicts.contains(&Some(holds)), "{name}: never {holds}");
-    }
-}
-
-#[test]
-fn random_models_have_the_same_results_with_and_without_symmetry() {
-    compare_random(0..24);
-}
-
-#[test]
-#[ignore = "slow: .ci/nightly runs it"]
-fn many_random_models_have_the_same_results_with_and_without_symmetry() {
-    compare_random(24..1000);
-}
-
 /// Compares a random model of `count` peers with the searches that know no symmetry. Returns whether
 /// it was small enough for that.
 fn agrees_with_brute_force(seed: u64, count: usize, states_max: usize) -> bool {
@@ -545,7 +480,13 @@ fn reports_do_not_depend_on_the_number_of_threads() {
                 ..Settings::default()
             };
             let named = ("model", String::new(), serde_json::json!({}));
-            let report = random_check(seed).check_instance(named, &settings);
+            let count = 2 + seed as usize % 2;
+            let model = peers(count, random_rules(&mut fastrand::Rng::with_seed(seed)));
+            let check = with_properties(model).stop_early(false).partial_synchrony();
+            let check = check
+                .interchangeable(0..count)
+                .postpone("timers", |()| true);
+            let report = check.liveness(all_act()).check_instance(named, &settings);
             let runs = report.properties.iter().map(|it| &it.address).collect_vec();
             let counts = (report.states.unique, report.tuples);
             format!("{} {counts:?} {runs:?}", results(&report))
@@ -657,35 +598,31 @@ fn a_round_or_a_key_that_prefers_an_actor_refutes_the_symmetry() {
     }
 }
 
+/// The search compares millions of images before it reaches the state that tells the actors apart.
 #[test]
-fn random_symmetric_models_have_no_wrong_verdict_by_rounds() {
-    let reports = (0..60).map(|seed| {
-        let check = || {
-            random_safety(seed).rounds(
-                |own| own.0.into(),
-                move |own| own.1.filter(|_| seed % 2 == 0),
-            )
-        };
-        let [exact, rounds] = [check().without_symmetry(), check().by_rounds()]
-            .map(|it| report_of(&it, Search::Automatic));
-        for (exact, own) in exact
-            .properties
-            .iter()
-            .zip(&rounds.properties)
-            .filter(|it| it.1.holds.is_some())
-        {
-            assert_eq!(
-                (own.name, own.holds),
-                (exact.name, exact.holds),
-                "seed {seed}"
-            );
-        }
-        rounds
-    });
-    assert!(
-        reports
-            .filter(|it| it.rounds.as_ref().unwrap().starts_with("finished"))
-            .count()
-            > 20
-    );
+#[ignore = "takes a minute: .ci/nightly runs it"]
+fn an_invariant_that_reads_one_actor_is_refuted_however_late_the_asymmetry_shows() {
+    const LAST: u8 = 50;
+    let mut rules = BTreeMap::from([((0, On::Start), vec![Do::Set(1, 1)])]);
+    for level in 0..LAST {
+        rules.insert(
+            (level, On::Timer(0)),
+            vec![Do::Become(level + 1), Do::Set(1, 1)],
+        );
+    }
+    // Each position is the one that a canonical state gives the highest or the lowest level.
+    for actor in [0, 3] {
+        let check = actors(peers(4, rules.clone()).max_crashes(0))
+            .always("it", move |all, _| {
+                let levels = Vec::from_iter(all.iter().map(|it| it.0));
+                let others = levels.iter().filter(|it| **it == LAST - 1).count();
+                !(levels[actor] == LAST && others == 2 && levels.contains(&(LAST - 3)))
+            })
+            .partial_synchrony()
+            .interchangeable(0..4);
+        assert_eq!(
+            property(&report_of(&check, Search::Automatic), "it").holds,
+            Some(false)
+        );
+    }
 }

@@ -1,21 +1,18 @@
 //! The sampler and the search of a model that is timed from its start take the same runs.
 
-use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex};
-
 use itertools::Itertools;
 use quorate_checker::report::Outcome;
-use quorate_checker::{Condition, Liveness, ModelCheck, Property, Running, Search};
+use quorate_checker::{Condition, Liveness, ModelCheck, Property, Running};
+use quorate_reference::{Case, Peer, Transport};
 use quorate_test_support::Text;
 use stateright::Model;
 use stateright::actor::{ActorModelAction, Envelope, LossyNetwork, Network};
 
 use crate::declarations::heads;
-use crate::durations::{GOAL, milliseconds, report_of};
-use crate::durations_random::random_model;
+use crate::durations::{GOAL, milliseconds};
+use crate::panic_of;
 use crate::sampling::{from_start, settings, some_actor_finishes, timed};
-use crate::scripted::{ANY, Do::*, On::*, Scripted, Scripts, lossy, script};
-use crate::{panic_of, property};
+use crate::scripted::{ANY, Do::*, On::*, Scripts, lossy, script};
 
 #[test]
 fn the_first_messages_keep_their_number_and_on_ordered_links_their_order() {
@@ -186,36 +183,15 @@ fn an_assertion_stops_at_the_first_violation_of_an_endless_model() {
         .assert_contains_all(&["small: violated", "first counterexample"]);
 }
 
-/// A random model that also sends at its start, with a random property that tolerates crashes.
-fn random(seed: u64) -> (Scripts, Liveness<Scripted>) {
-    let random = &mut fastrand::Rng::with_seed(seed);
-    let (mut model, level) = (random_model(random).max_crashes(2), random.u32(1..4));
-    let first = model.actors[0].0.get_mut(&(0, Start)).unwrap();
-    first.extend([(); 2].map(|()| Send(random.usize(1..3), random.u8(1..3))));
-    let reaches =
-        |level| move |all: &Running<'_, Scripted>| all.iter().map(|it| *it.1).sum::<u32>() >= level;
-    let mut liveness = match random.bool() {
-        true => Liveness::leads_to(GOAL, reaches(level - 1), reaches(level)),
-        false => Liveness::eventually_always(GOAL, reaches(level)),
-    };
-    if random.bool() {
-        let (src, msg) = (3.into(), 1);
-        let requests = [0.into(), 2.into()].map(|dst| Envelope { src, dst, msg });
-        liveness = liveness.with_client(milliseconds(3), requests);
-    }
-    let model = model.record_msg_in(|_, history, it| (*it.msg == 2).then(|| history | &[2].into()));
-    (model, liveness.tolerating_together(random.usize(1..3)..3))
-}
-
 #[test]
 fn every_sampled_step_is_a_step_of_stateright() {
-    let is_step = Condition::every_step(|model: &Scripts, from, action, to| {
+    let is_step = Condition::every_step(|model: &quorate_reference::Model, from, action, to| {
         let (mut from, mut enabled) = (from.clone(), Vec::new());
         let delivered = match *action {
             ActorModelAction::Deliver { src, dst, msg } => Some(Envelope { src, dst, msg }),
             _ => None,
         };
-        match (&mut from.network, delivered.filter(|it| it.src == 3.into())) {
+        match (&mut from.network, delivered.filter(|it| it.src == 9.into())) {
             (Network::UnorderedNonDuplicating(bag), Some(request)) => _ = bag.insert(request, 1),
             (Network::UnorderedDuplicating(..), _) => return true,
             _ => {}
@@ -226,7 +202,15 @@ fn every_sampled_step_is_a_step_of_stateright() {
         enabled.contains(action) && next.unwrap_or(from) == *to
     });
     for seed in 0..60 {
-        let ((model, liveness), mut settings) = (random(seed), settings([0, 3], &[]));
+        let mut case = Case::random(&mut fastrand::Rng::with_seed(seed));
+        case.transport = Transport::Duplicating;
+        case.crashes = 1;
+        let model = case.model();
+        let liveness =
+            Liveness::eventually_always(GOAL, |all: &Running<'_, Peer>| all[0].1.level > 0)
+                .with_client(milliseconds(3), case.requests_of(0))
+                .tolerating(1, [1]);
+        let mut settings = settings([0, 3], &[]);
         (settings.runs, settings.horizon) = (3, milliseconds(20));
         let check = ModelCheck::new(model).property(Property::holds("step", is_step.clone()));
         let report = check
@@ -241,52 +225,6 @@ fn every_sampled_step_is_a_step_of_stateright() {
             "{seed}"
         );
     }
-}
-
-#[test]
-fn without_delays_the_search_covers_every_sampled_state_and_every_wait() {
-    let verdicts = (0..100).filter_map(|seed| {
-        let ((model, liveness), seen) = (random(seed), Arc::new(Mutex::new(BTreeSet::new())));
-        let noted = Arc::clone(&seen);
-        let check = ModelCheck::new(model).always("noted", move |all, history| {
-            noted
-                .lock()
-                .unwrap()
-                .insert((all.to_vec(), history.clone()));
-            true
-        });
-        let mut check = check
-            .partial_synchrony()
-            .timed_from_start()
-            .assume_no_transient_faults()
-            .liveness(liveness);
-        if seed % 2 == 0 {
-            check = check.ordered_links();
-        }
-        let report = report_of(&check, Search::Automatic);
-        let holds = property(&report, GOAL)
-            .holds
-            .unwrap_or_else(|| panic!("{seed}: {report:?}"));
-        let searched = seen.lock().unwrap().len();
-        let mut settings = settings([0, 0], &[]);
-        (settings.runs, settings.horizon) = (10, milliseconds(60));
-        let sample = check.sample(&settings).unwrap();
-        assert_eq!(seen.lock().unwrap().len(), searched, "{seed}");
-        if holds && !property(&report, GOAL).vacuous {
-            let worst = report.worst_cases[0].time?;
-            let is_within = |time: Option<_>| time.is_some_and(|it| it <= worst);
-            assert!(
-                sample
-                    .distributions
-                    .iter()
-                    .all(|it| it.runs == 0 || is_within(it.max)),
-                "{seed}"
-            );
-        }
-        Some(holds)
-    });
-    let counts = verdicts.counts();
-    assert!(counts[&true] >= 10 && counts[&false] >= 10, "{counts:?}");
 }
 
 #[test]

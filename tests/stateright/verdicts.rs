@@ -1,6 +1,6 @@
 //! A verdict claims what was checked, and a decidable question is decided.
 
-use itertools::{Itertools, iproduct};
+use itertools::iproduct;
 use quorate_checker::check::AnyModel;
 use quorate_checker::report::Outcome;
 use quorate_checker::{
@@ -10,9 +10,8 @@ use quorate_checker::{
 use quorate_test_support::Text;
 use stateright::Expectation::Always;
 
+use crate::durations::Answer::{Violated, Within};
 use crate::durations::{GOAL, answer_of, milliseconds, report_of};
-use crate::durations_random::random_model;
-use crate::integer_clocks::Answer::{Violated, Within};
 use crate::scripted::Do::*;
 use crate::scripted::On::*;
 use crate::scripted::{ANY, Scripted, Scripts, lossy, script};
@@ -225,52 +224,6 @@ fn a_message_that_is_spent_only_before_stabilisation_is_delivered_after_it() {
         .spent(|own, message| (*own, *message) == (0, 1));
     let report = report_of(&check.liveness(all_finish()), Search::Automatic);
     assert_eq!(answer_of(&report, GOAL), Ok(Violated));
-}
-
-#[test]
-fn random_models_have_the_same_verdicts_with_and_without_scopes() {
-    let verdicts = (0..40).flat_map(|seed| {
-        let model = random_model(&mut fastrand::Rng::with_seed(seed)).max_crashes(1);
-        let model = model.record_msg_in(|_, history, it| Some(history | &[*it.msg].into()));
-        let scoped = actors(model.clone())
-            .invariant("history", |it| it.history(|all| all.len() < 3))
-            .invariant("actor", |it| {
-                it.each_actor(
-                    |own| *own == 0,
-                    |is_idle, all| !is_idle || !all.contains(&2),
-                )
-            })
-            .invariant("pair", |it| {
-                it.each_pair(|own| *own, |one, other| *one < other + 2)
-            })
-            .invariant("joint", |it| {
-                it.jointly(|own| *own, |all, _| all != [&2, &1, &0])
-            });
-        let whole = actors(model)
-            .always("history", |_, all| all.len() < 3)
-            .always("actor", |own, all| {
-                own.iter().all(|it| **it > 0) || !all.contains(&2)
-            })
-            .always("pair", |all, _| {
-                iproduct!(all, all).all(|(one, other)| **one < **other + 2)
-            })
-            .always("joint", |all, _| all.iter().map(|it| **it).ne([2, 1, 0]));
-        let [scoped, whole] = [scoped, whole].map(|check| {
-            let check = check
-                .partial_synchrony()
-                .with_durations()
-                .postpone("timers", |_| true);
-            let report = check
-                .liveness(all_finish().tolerating(1, [2]))
-                .safety_after_stabilisation()
-                .check();
-            ["history", "actor", "pair", "joint"].map(|name| (name, property(&report, name).holds))
-        });
-        assert_eq!(scoped, whole, "seed {seed}");
-        scoped
-    });
-    let seen = verdicts.filter(|it| it.1.is_some()).unique().collect_vec();
-    assert_eq!(seen.len(), 8, "{seen:?}");
 }
 
 #[test]

@@ -295,7 +295,10 @@ impl<'a> Graph<'a> {
         while let Some(component) = candidates.pop() {
             let mut taken = BTreeSet::from([Duty::None, Duty::Awaited]);
             for &from in &component {
-                let within = self.moves(from).filter(|edge| component.contains(&edge.to));
+                // A timer that fires without an effect has fired.
+                let within = self.edges[from]
+                    .iter()
+                    .filter(|edge| component.contains(&edge.to));
                 taken.extend(within.map(|edge| edge.duty));
             }
             let neglected = |at: usize| {

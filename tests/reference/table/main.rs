@@ -14,7 +14,7 @@ use fastrand::Rng;
 use quorate_checker::{
     Beginning, Engine, ModelCheck, Quorate, Sampling, Search, Settings, Walks, actors,
 };
-use quorate_reference::{Case, Event, Model, Transport};
+use quorate_reference::{Case, Event, Model, Runs, Timers, Transport};
 use stateright::Checker;
 use stateright::actor::{ActorModelAction, Envelope};
 
@@ -548,7 +548,14 @@ fn simulate_agrees_with_the_reference() {
 fn sample_agrees_with_the_reference() {
     let check = |task: &Task| {
         let mut settings = Sampling::with_delays(Duration::ZERO..=Duration::ZERO);
-        settings.from = vec![Beginning::Start, Beginning::Faults];
+        let is_timed =
+            matches!(&task.runs, Runs::Stabilising(it) if it.timers == Timers::FromStart);
+        let later = if is_timed {
+            Beginning::Crashes
+        } else {
+            Beginning::Faults
+        };
+        settings.from = vec![Beginning::Start, later];
         settings.runs = 5;
         settings.seed = task.seed;
         settings.horizon = Duration::from_millis(30);
@@ -588,11 +595,16 @@ fn sample_agrees_with_the_reference() {
     };
     // A sample also looks for witnesses after stabilisation, which the reference does not.
     let properties: &[&[&str]] = &[&["history", "actor", "pair"], STEPS, JOINT, GOALS];
-    Row {
+    let row = Row {
         check,
         properties,
         coverage: Coverage::SomeRuns,
         ..TIMED
+    };
+    row.assert_laws();
+    Row {
+        runs: claims::timed_runs,
+        ..row
     }
     .assert_laws();
 }

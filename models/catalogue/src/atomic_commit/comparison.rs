@@ -168,7 +168,7 @@ where
             DECIDES,
             Condition::eventually_always(|_, it| none_waits::<P>(it)),
         ))
-        .guarded(guard)
+        .guarded(crate::opt(guard))
 }
 
 /// Whether every participant that is in doubt is down.

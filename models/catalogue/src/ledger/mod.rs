@@ -110,7 +110,7 @@ fn check<P: AtomicCommit + Commitment>(size: &Parameters, ledger: &Ledger<P>) ->
         check = check.with_disks(disks(lost));
     }
     if size.timers == Timers::Accurate {
-        return Box::new(check.guarded(failure_detector(ledger).losses(0)));
+        return Box::new(check.guarded(crate::opt(failure_detector(ledger).losses(0))));
     }
     let mut check = check.partial_synchrony().bound(is_within_bounds);
     if size.is_atomic() {

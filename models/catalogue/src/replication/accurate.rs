@@ -26,16 +26,21 @@ pub(super) fn guarded<P: Replicated>(
     guard: Guard<Member<P>>,
 ) -> Box<dyn AnyModel> {
     let own = protocol.clone();
-    let guard = guard.due(move |reachable, owner, timer| {
-        let processes = reachable
-            .iter()
-            .filter_map(|(id, it)| Some((*id, &it.site()?.process)));
-        is_accurate(&own, &processes.collect_vec(), owner, timer)
-    });
+    // A site ignores an operation until the earlier ones of its client have returned.
+    let guard = crate::opt(guard)
+        .repeat_requests()
+        .due(move |reachable, owner, timer| {
+            let processes = reachable
+                .iter()
+                .filter_map(|(id, it)| Some((*id, &it.site()?.process)));
+            is_accurate(&own, &processes.collect_vec(), owner, timer)
+        });
     match P::TERMS {
         None => Box::new(check.guarded(guard)),
         Some(terms) => Box::new(
-            check.guarded_quotient(guard, move |state, apart| canonical(&terms, state, apart)),
+            check.guarded_quotient(guard.merge_equal_messages(), move |state, apart| {
+                canonical(&terms, state, apart)
+            }),
         ),
     }
 }

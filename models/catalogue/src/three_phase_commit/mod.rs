@@ -149,7 +149,8 @@ fn liveness(mut check: Check, size: &Parameters) -> Check {
 
 /// The faults that the guard allows.
 fn guard(size: &Parameters, protocol: &ThreePhaseCommit) -> Guard<Node<ThreePhaseCommit>> {
-    let mut guard = failure_detector(protocol)
+    let mut guard = crate::opt(failure_detector(protocol))
+        .erase_crashed_states()
         .crashes(size.crashes.into())
         .losses(size.losses.into());
     if !size.recovery {

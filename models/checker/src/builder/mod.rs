@@ -315,8 +315,8 @@ impl<M: Checkable> ModelCheck<M> {
         self
     }
 
-    /// For an `ActorModel` whose unordered network loses nothing, assumes that a message in flight
-    /// arrives again and again until it has an effect, as in Stateright. **A real network does not
+    /// For an `ActorModel` with an unordered network, assumes that a message in flight is lost,
+    /// or arrives again and again until it has an effect, as in Stateright. **A real network does not
     /// repeat a message that its receiver has ignored or handled**, so this can hide a missing retry.
     ///
     /// Use it if a handler ignores a message in order to postpone it. With

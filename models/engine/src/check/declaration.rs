@@ -177,9 +177,9 @@ impl<M: Checkable> Declaration<M> {
             && !self.assumed.redelivery
             && self.properties.iter().any(needs_arrivals)
         {
-            network = actors.lossless_network(&self.model);
+            network = actors.unordered_network(&self.model);
         }
-        ErasedModel::new(Arc::clone(&self.model)).with_lossless_network(network)
+        ErasedModel::new(Arc::clone(&self.model)).with_unordered_network(network)
     }
 
     /// Returns the fairness assumptions that the properties need.

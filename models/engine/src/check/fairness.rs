@@ -16,7 +16,7 @@ use crate::properties::{Checkable, Fairness, Strength};
 use crate::search::FingerprintBits::Bits64;
 use crate::search::arrivals::text::{ByText, is_variant, note_in_flight, scan};
 use crate::search::distinct::Distinct;
-use crate::search::erased::{ErasedAction, ErasedState, LosslessNetwork, Reader};
+use crate::search::erased::{ErasedAction, ErasedState, Reader, UnorderedNetwork};
 use crate::search::fingerprint::{Fingerprint, fingerprint};
 use crate::search::panics::probed;
 use crate::search::strays::{Strays, Visitor};
@@ -136,22 +136,24 @@ impl<M: Checkable> Actors<M> {
             .unwrap_or_else(|| probed(|| self.is_lossy(model)))
     }
 
-    /// The model's network, if it is unordered and loses nothing.
-    pub(crate) fn lossless_network(&self, model: &Arc<M>) -> Option<LosslessNetwork> {
+    /// The model's network, if it is unordered.
+    pub(crate) fn unordered_network(&self, model: &Arc<M>) -> Option<UnorderedNetwork> {
         let duplicates = probed(|| self.has_network(model, "UnorderedDuplicating"));
         let is_unordered =
             duplicates || probed(|| self.has_network(model, "UnorderedNonDuplicating"));
-        if !is_unordered || self.drops(model) {
+        if !is_unordered {
             return None;
         }
+        let is_lossy = self.drops(model);
         let (class, model) = (
             self.each_action(DELIVERIES, "Deliver").class,
             Arc::clone(model),
         );
         let project = Arc::clone(&self.state);
         let print = move |state: &ErasedState| format!("{:?}", project(state.revealed()));
-        Some(LosslessNetwork {
+        Some(UnorderedNetwork {
             duplicates,
+            is_lossy,
             identify: Box::new(move |action: &ErasedAction| class(&model, action.revealed())),
             reader: (self.reader.clone()).unwrap_or_else(|| Arc::new(ByText(Box::new(print)))),
         })

@@ -66,10 +66,10 @@ fn quotient(
     canonical: Canonical<ActorsState>,
 ) -> Declaration<Quotient<Guarded>> {
     let mut model = Guarded::clone(&guarded.model);
-    // `canonical` cannot renumber the messages that have arrived.
+    // `canonical` sees neither the messages that have arrived, nor the copies of the others.
     assert!(
-        !model.duplicates() && !model.tracks_requests,
-        "a quotient has neither duplicates nor a check for deadlocks"
+        model.merges_equal_messages() && !model.duplicates() && !model.tracks_requests,
+        "a quotient merges equal messages, and has neither duplicates nor a check for deadlocks"
     );
     model.canonical = Some(canonical);
     let model = Quotient::new(model, |model, state| {

@@ -24,7 +24,7 @@ const OTHER_MODEL: &str = "a value returns only to its own model";
 #[derive(Clone)]
 pub struct ErasedModel {
     steps: Arc<dyn Steps>,
-    lossless_network: Option<Arc<LosslessNetwork>>,
+    unordered_network: Option<Arc<UnorderedNetwork>>,
     /// Receives each state whose actions are listed.
     visitor: Option<Visitor<ErasedState>>,
 }
@@ -317,9 +317,10 @@ impl Model for ErasedModel {
     }
 }
 
-/// A type-erased network that neither orders nor loses messages.
-pub struct LosslessNetwork {
+/// A type-erased network that does not order its messages.
+pub struct UnorderedNetwork {
     pub duplicates: bool,
+    pub is_lossy: bool,
     /// Gives each delivery the id of its message, and any other action none.
     pub identify: Box<Identify>,
     pub reader: Arc<dyn Reader>,
@@ -356,12 +357,13 @@ pub trait Reader: Send + Sync {
     fn are_alike(&self, state: &ErasedState, next: &ErasedState) -> bool;
 }
 
-impl LosslessNetwork {
+impl UnorderedNetwork {
     /// The same network for a model that wraps this network's model in another [`ErasedModel`].
     fn erased_again(self: &Arc<Self>) -> Self {
         let inner = Arc::clone(self);
         Self {
             duplicates: self.duplicates,
+            is_lossy: self.is_lossy,
             identify: Box::new(move |action| (inner.identify)(action.revealed())),
             reader: Arc::new(ErasedAgain(Arc::clone(self))),
         }
@@ -369,7 +371,7 @@ impl LosslessNetwork {
 }
 
 /// Removes one layer of erasure, and asks the inner model's reader.
-struct ErasedAgain(Arc<LosslessNetwork>);
+struct ErasedAgain(Arc<UnorderedNetwork>);
 
 impl Reader for ErasedAgain {
     fn key(&self, delivery: &ErasedAction, id: u64) -> Option<u64> {
@@ -409,21 +411,21 @@ impl Reader for ErasedAgain {
 impl ErasedModel {
     pub fn new<M: Checkable>(model: Arc<M>) -> Self {
         let inner: Option<&Self> = <dyn Any>::downcast_ref(&*model);
-        let network = inner.and_then(Self::lossless_network);
+        let network = inner.and_then(Self::unordered_network);
         Self {
-            lossless_network: network.map(|it| Arc::new(it.erased_again())),
+            unordered_network: network.map(|it| Arc::new(it.erased_again())),
             steps: model,
             visitor: None,
         }
     }
 
     /// The model's network, if it keeps messages that a real one would not deliver again.
-    pub(crate) fn lossless_network(&self) -> Option<&Arc<LosslessNetwork>> {
-        self.lossless_network.as_ref()
+    pub(crate) fn unordered_network(&self) -> Option<&Arc<UnorderedNetwork>> {
+        self.unordered_network.as_ref()
     }
 
-    pub(crate) fn with_lossless_network(mut self, network: Option<LosslessNetwork>) -> Self {
-        self.lossless_network = network.map(Arc::new);
+    pub(crate) fn with_unordered_network(mut self, network: Option<UnorderedNetwork>) -> Self {
+        self.unordered_network = network.map(Arc::new);
         self
     }
 

@@ -97,8 +97,7 @@ impl Guard {
         for &envelope in &world.arrived {
             deliver(world, envelope, Duty::None);
         }
-        for &request in world.requests.difference(&world.arrived)
-        {
+        for &request in world.requests.difference(&world.arrived) {
             if world.ignores(case, request) {
                 continue;
             }
@@ -147,7 +146,11 @@ impl Guard {
             !is_gone && !self.separates(&before, envelope.src.into(), envelope.dst.into())
         };
         world.owed.retain(can_arrive);
-        let first_requester = if self.repeats_requests { self.processes } else { OUTSIDER };
+        let first_requester = if self.repeats_requests {
+            self.processes
+        } else {
+            OUTSIDER
+        };
         let is_request = |it: &mut Envelope<u8>| usize::from(it.src) >= first_requester;
         world.requests.extend(world.owed.extract_if(.., is_request));
         world.arrived.retain(can_arrive);

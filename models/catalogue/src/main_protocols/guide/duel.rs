@@ -55,7 +55,7 @@ pub fn check() -> Box<dyn AnyModel> {
     let guard = guard.early("the proposers' Campaign timers", |timer| {
         *timer == Timer::Campaign
     });
-    Box::new(check.guarded_quotient(guard, |actors, _| canonical(actors)))
+    Box::new(check.guarded_quotient(guard.merge_equal_messages(), |actors, _| canonical(actors)))
 }
 
 /// Keeps the states in which few messages are in flight, no ballot lags by more than a round, and no

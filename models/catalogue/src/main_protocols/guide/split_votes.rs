@@ -34,7 +34,7 @@ pub fn check() -> Box<dyn AnyModel> {
             vec!["Each repetition has the same steps in higher terms.".to_owned()]
         });
     let guard = guard.early("election timers", |timer| *timer == Timer::Election);
-    Box::new(check.guarded_quotient(guard, |actors, _| canonical(actors)))
+    Box::new(check.guarded_quotient(guard.merge_equal_messages(), |actors, _| canonical(actors)))
 }
 
 fn leads(server: &State<Register>) -> bool {

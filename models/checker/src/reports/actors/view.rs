@@ -162,7 +162,9 @@ impl ActorView<ErasedModel> {
     /// `None` unless the check's model is an `ActorModel`, or wraps one in partial synchrony or a guard.
     pub fn of(check: &Check, given: &[String], views: &OwnViews) -> Option<Self> {
         let plain = Self::new(&check.actor_model()?, given);
-        if let Some(guarded) = &check.guarded { return Some(plain.guarded(guarded.model.first_requester(), views.clone())); }
+        if let Some(guarded) = &check.guarded {
+            return Some(plain.guarded(guarded.model.first_requester(), views.clone()));
+        }
         Some(match check.phases() {
             Some(_) => plain.phased(views.clone()),
             None => plain,
@@ -170,7 +172,9 @@ impl ActorView<ErasedModel> {
     }
 
     fn guarded(self, first_client: usize, views: OwnViews) -> Self {
-        let state = move |_: &ErasedModel, state: &ErasedState| views.read_guarded(first_client, of_guard(state));
+        let state = move |_: &ErasedModel, state: &ErasedState| {
+            views.read_guarded(first_client, of_guard(state))
+        };
         let reader = Reader::<ErasedModel>::untimed(Box::new(state), |action| match action
             .revealed::<GuardedAction>(
         ) {

@@ -121,8 +121,8 @@ impl<M: Checkable> QuorateBuilder<M> {
         self
     }
 
-    /// For an `ActorModel` whose unordered network loses nothing, assumes that a message in flight
-    /// arrives again and again until it has an effect, as in Stateright. **A real network does not
+    /// For an `ActorModel` with an unordered network, assumes that a message in flight is lost,
+    /// or arrives again and again until it has an effect, as in Stateright. **A real network does not
     /// repeat a message that its receiver has ignored or handled.**
     pub fn assume_redelivery(mut self) -> Self {
         self.declaration.assumed.redelivery = true;
@@ -240,7 +240,7 @@ impl<M: Checkable> QuorateBuilder<M> {
         settings: &Settings<'_>,
     ) -> Found<M> {
         let (model, mut reasons) = (self.declaration.erased_model(), Vec::new());
-        if model.lossless_network().is_none() {
+        if model.unordered_network().is_none() {
             return Found {
                 exploration,
                 reasons,

@@ -11,7 +11,7 @@ use super::text::is_fault;
 use crate::properties::Fairness;
 use crate::search::FingerprintBits::Bits64;
 use crate::search::distinct::{Distinct, lock};
-use crate::search::erased::{ErasedAction, ErasedModel, ErasedState, LosslessNetwork};
+use crate::search::erased::{ErasedAction, ErasedModel, ErasedState, UnorderedNetwork};
 use crate::search::fingerprint::{Fingerprint, fingerprint};
 
 /// A state of the model.
@@ -60,7 +60,7 @@ pub struct Edge {
 pub struct Graph {
     pub model: ErasedModel,
     pub fairness: Vec<Fairness<ErasedModel>>,
-    pub network: Arc<LosslessNetwork>,
+    pub network: Arc<UnorderedNetwork>,
     nodes: boxcar::Vec<Node>,
     states: Distinct<ErasedState>,
     indexes: Mutex<HashMap<Fingerprint, usize>>,
@@ -79,7 +79,7 @@ struct Keys {
 impl Graph {
     pub fn of(model: &ErasedModel, fairness: &[Fairness<ErasedModel>]) -> Option<Self> {
         Some(Self {
-            network: Arc::clone(model.lossless_network()?),
+            network: Arc::clone(model.unordered_network().filter(|it| !it.is_lossy)?),
             model: model.clone(),
             fairness: fairness.to_vec(),
             nodes: boxcar::Vec::new(),
@@ -174,7 +174,7 @@ impl Graph {
 
     /// The keys of the messages that an edge of the node `index` sends, if the model shows them.
     pub fn sent<'a>(&self, index: usize, edge: &'a Edge) -> Option<&'a [u64]> {
-        let LosslessNetwork {
+        let UnorderedNetwork {
             reader, identify, ..
         } = &*self.network;
         let step = (&self.node(index).state, &edge.action);

@@ -1,5 +1,5 @@
-//! Checks again what holds only because an unordered network without losses delivers a message
-//! that has already arrived.
+//! Checks again what holds only because an unordered network delivers a message that has already
+//! arrived.
 //!
 //! Stateright keeps such a message in flight in two cases: a duplicating network keeps every
 //! message, and any unordered network keeps a message whose handler does nothing. Fairness on
@@ -7,7 +7,8 @@
 //!
 //! A search of the model itself comes first, so that its states are counted as Stateright counts
 //! them. Its violations are real, because it assumes more. Its passes are checked again on
-//! `Tracking`, which pairs each state with the messages that have arrived.
+//! `Tracking`, which pairs each state with the messages that have arrived, or on `Ignoring` if the
+//! network loses messages.
 
 use std::hash::Hash;
 
@@ -23,11 +24,13 @@ use crate::properties::{
 
 mod consuming;
 mod graph;
+mod ignoring;
 pub mod text;
 mod tracking;
 mod values;
 
 use consuming::Consuming;
+use ignoring::Ignoring;
 use tracking::Tracking;
 pub use values::ByValue;
 
@@ -79,10 +82,9 @@ pub fn check_again(
     settings: &Settings<'_>,
 ) -> Remarks {
     let mut remarks = Remarks::default();
-    let Some(mut tracking) = Tracking::of(model, fairness) else {
-        return remarks;
-    };
-    if !matches!(found.end, End::Exhausted | End::Boundary(_)) {
+    if model.unordered_network().is_none()
+        || !matches!(found.end, End::Exhausted | End::Boundary(_))
+    {
         return remarks;
     }
     let (mut open, mut reachable) = (Vec::new(), Vec::new());
@@ -99,6 +101,14 @@ pub fn check_again(
     }
     let mut settings = settings.clone();
     (settings.progress, settings.finishes, settings.stop_at) = (None, None, None);
+    let Some(mut tracking) = Tracking::of(model, fairness) else {
+        // A loss reaches every state that an ignored delivery does, so only fair runs differ.
+        open.retain(|it| it.condition.is_liveness());
+        if let Some(ignoring) = Ignoring::of(model).filter(|_| !open.is_empty()) {
+            search_with_losses(&ignoring, (&open, fairness), &settings, found, &mut remarks);
+        }
+        return remarks;
+    };
     // A tracked state has the fingerprint of the model's state, which is unique.
     settings.trusts_hash = true;
     if open.iter().all(is_eventually) {
@@ -210,6 +220,32 @@ fn search(
     }
 }
 
+/// Like [`search`], for a network that loses messages.
+fn search_with_losses(
+    ignoring: &Ignoring,
+    (properties, fairness): (&[Property<ErasedModel>], &[Fairness<ErasedModel>]),
+    settings: &Settings<'_>,
+    found: &mut Exploration<ErasedModel>,
+    remarks: &mut Remarks,
+) {
+    let lifted = Vec::from_iter(properties.iter().map(Ignoring::property));
+    let fairness = Vec::from_iter(fairness.iter().map(Ignoring::fairness));
+    let (verdicts, meets_limit) = explore_again((ignoring, &lifted, &fairness), settings, found);
+    for verdict in verdicts {
+        let (property, run) = (verdict.property.name, verdict.counterexample());
+        let second = Second {
+            property,
+            answer: verdict.answer,
+            witness: verdict.witness.as_ref().map(Ignoring::original_run),
+            ignored: run.map_or_else(Vec::new, |it| Ignoring::ignored_in(property, it)),
+            rests_on_guess: run.is_some_and(Ignoring::rests_on_guess),
+            is_ambiguous: false,
+            meets_limit,
+        };
+        second.correct(found, remarks);
+    }
+}
+
 /// Like [`search`], for properties of the kind `stays_reachable`.
 fn search_reachability(
     consuming: &Consuming,
@@ -256,6 +292,11 @@ pub fn is_witness(
     if validate(model, property, fairness, run).is_ok() {
         return true;
     }
+    if let Some(ignoring) = Ignoring::of(model) {
+        let fairness = Vec::from_iter(fairness.iter().map(Ignoring::fairness));
+        let property = Ignoring::property(property);
+        return validate(&ignoring, &property, &fairness, &Ignoring::run(run)).is_ok();
+    }
     tracked_run(parts, run).is_some_and(|(tracking, own)| {
         let lifted = Tracking::property(property);
         validate(&tracking, &lifted, &tracking.fairness(), &own).is_ok()
@@ -275,6 +316,10 @@ pub fn treatment(
     ) -> Vec<Treated> {
         let cycle = run.states().skip(run.cycle.unwrap_or(run.steps.len()));
         treated(model, fairness, &Vec::from_iter(cycle))
+    }
+    if let Some(ignoring) = Ignoring::of(model) {
+        let fairness = Vec::from_iter(fairness.iter().map(Ignoring::fairness));
+        return of_cycle(&ignoring, &fairness, &Ignoring::run(run));
     }
     match tracked_run(parts, run) {
         Some((tracking, own)) => of_cycle(&tracking, &tracking.fairness(), &own),

@@ -39,6 +39,16 @@ pub fn is_fault(action: &dyn Debug) -> bool {
     is_variant(action, "Crash") || is_variant(action, "Drop")
 }
 
+/// Whether `action` is the loss of the message that `delivery` delivers.
+pub fn drops_message_of(action: &dyn Debug, delivery: &dyn Debug) -> bool {
+    if !is_variant(action, "Drop") {
+        return false;
+    }
+    let delivery = format!("{delivery:?}");
+    let fields = delivery.trim_start_matches("Deliver ");
+    format!("{action:?}") == format!("Drop(Envelope {fields})")
+}
+
 /// The length in bytes of the quoted string or character with which `text` begins.
 fn quoted_length(text: &[u8]) -> Option<usize> {
     let quote = text[0];

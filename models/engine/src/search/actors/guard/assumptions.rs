@@ -18,7 +18,7 @@ impl Guarded {
         use ActorModelAction::{Deliver, Recover, SelectRandom, Timeout};
         use GuardedAction::Actors;
         let actors = self.model.actors.len();
- let first_requester = self.first_requester();
+        let first_requester = self.first_requester();
         let timers = Distinct::new(Bits64);
         let deliveries = Fairness::weak("delivery on each link", move |_, action| match action {
             Actors(Deliver { src, dst, .. }) if usize::from(*src) < first_requester => {

@@ -123,6 +123,10 @@ impl Guarded {
         self.guard.faults.erases_crashed_states
     }
 
+    pub(crate) fn merges_equal_messages(&self) -> bool {
+        self.guard.faults.merges_equal_messages
+    }
+
     pub(crate) fn duplicates(&self) -> bool {
         matches!(self.model.init_network, Network::UnorderedDuplicating(..))
     }
@@ -139,7 +143,11 @@ impl Guarded {
     /// stay in the network, and arrive any number of times or never.
     #[doc(hidden)]
     pub fn first_requester(&self) -> usize {
-        if self.guard.faults.repeats_requests { self.processes() } else { self.model.actors.len() }
+        if self.guard.faults.repeats_requests {
+            self.processes()
+        } else {
+            self.model.actors.len()
+        }
     }
 
     fn is_request(&self, src: Id) -> bool {
@@ -154,14 +162,15 @@ impl Guarded {
         let mut successors = actions
             .into_iter()
             .filter_map(|it| self.next_state(state, it));
-        successors.any(|next| next != *state)
+        successors.any(|next| !next.is_like(state))
     }
 
     /// Tells the arrival that a send is owed from a further one.
     fn classified(&self, state: &GuardedState, action: Action) -> GuardedAction {
         let is_duplicate = !state.arrived.is_empty()
             && delivered(&action).is_some_and(|envelope| {
-                let is_owed = !self.is_request(envelope.src) && state.owed().contains_key(&envelope);
+                let is_owed =
+                    !self.is_request(envelope.src) && state.owed().contains_key(&envelope);
                 !is_owed && state.arrived.contains(&envelope)
             });
         if is_duplicate {
@@ -278,6 +287,23 @@ impl Guarded {
         Some(next)
     }
 
+    fn step_with_effect(
+        &self,
+        state: &GuardedState,
+        action: GuardedAction,
+    ) -> Option<GuardedState> {
+        let mut next = match action {
+            GuardedAction::Actors(action) => self.step(state, action)?,
+            GuardedAction::Duplicate(action) => self.deliver_again(state, action)?,
+            GuardedAction::Partition(apart) => GuardedState {
+                apart,
+                ..state.with_actors(state.without_duplicates().into_owned())
+            },
+        };
+        next.has_idled = false;
+        Some(self.tidied(next))
+    }
+
     /// A message can never arrive if its receiver is no actor, is cut off, or stays down.
     fn can_arrive(&self, state: &GuardedState, envelope: &Envelope<Key>) -> bool {
         let is_gone = state.is_down(envelope.dst) && self.guard.faults.stays_down;
@@ -290,7 +316,7 @@ impl Guarded {
         let undeliverable = owed.extract_if(|it, _| !self.can_arrive(&state, it));
         state.undeliverable = undeliverable.map(|(envelope, _)| envelope).collect();
         for (envelope, copies) in owed.iter_mut() {
-            if self.guard.faults.merges_equal_messages || self.is_request(envelope.src) {
+            if self.merges_equal_messages() || self.is_request(envelope.src) {
                 *copies = 1;
             }
         }
@@ -327,6 +353,7 @@ impl Model for Guarded {
             actors: self.started(),
             owed: None,
             arrived: BTreeSet::new(),
+            has_idled: false,
             apart,
             processes: self.processes(),
             crashes: 0,
@@ -361,15 +388,12 @@ impl Model for Guarded {
     }
 
     fn next_state(&self, state: &GuardedState, action: GuardedAction) -> Option<GuardedState> {
-        let next = match action {
-            GuardedAction::Actors(action) => self.step(state, action)?,
-            GuardedAction::Duplicate(action) => self.deliver_again(state, action)?,
-            GuardedAction::Partition(apart) => GuardedState {
-                apart,
-                ..state.with_actors(state.without_duplicates().into_owned())
-            },
-        };
-        Some(self.tidied(next))
+        let is_timeout = matches!(action, GuardedAction::Actors(ActorModelAction::Timeout(..)));
+        match self.step_with_effect(state, action) {
+            None if is_timeout => Some(state.after_idle_timeout()),
+            Some(next) if is_timeout && next.is_like(state) => Some(state.after_idle_timeout()),
+            next => next,
+        }
     }
 
     fn within_boundary(&self, state: &GuardedState) -> bool {

@@ -25,6 +25,9 @@ pub struct GuardedState {
     /// The messages that have arrived, and may arrive again.
     #[doc(hidden)]
     pub arrived: BTreeSet<Envelope<Key>>,
+    /// Each timeout without an effect flips this, and any other step clears it. Fairness counts only
+    /// steps to another state, and would otherwise make a timer wait until it has an effect.
+    pub(super) has_idled: bool,
     /// The processes on one side of the partition. Without a partition, it is empty.
     #[doc(hidden)]
     pub apart: Vec<Id>,
@@ -90,6 +93,30 @@ impl GuardedState {
             undeliverable: Vec::new(),
             ..*self
         }
+    }
+
+    pub(super) fn after_idle_timeout(&self) -> Self {
+        Self {
+            has_idled: !self.has_idled,
+            undeliverable: Vec::new(),
+            ..self.clone()
+        }
+    }
+
+    /// Whether only timeouts without an effect lie between the two states.
+    pub(super) fn is_like(&self, other: &Self) -> bool {
+        self.identity() == other.identity()
+    }
+
+    fn identity(&self) -> impl PartialEq {
+        (
+            &self.actors,
+            &self.owed,
+            &self.arrived,
+            &self.apart,
+            self.crashes,
+            self.losses,
+        )
     }
 
     pub(super) fn is_down(&self, id: Id) -> bool {

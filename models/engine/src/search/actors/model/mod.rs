@@ -493,10 +493,11 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         });
         let is_due = |(id, timer): &(Id, A::Timer)| {
             let timeout = ActorModelAction::Timeout(*id, timer.clone());
-            self.is_due(&running, *id, timer) && {
+            let is_due = self.is_due(&running, *id, timer);
+            if is_due {
                 self.note(Mark::TakenLater, &timeout);
-                self.model.next_state(&state.actors, timeout).is_some()
             }
+            is_due
         };
         timers.filter(is_due).sorted_short().collect()
     }

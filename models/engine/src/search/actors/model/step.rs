@@ -198,7 +198,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
     }
 
     /// Lets an actor handle `action`. A message that its receiver ignores or cannot receive has no
-    /// effect. Any other action without an effect is no step.
+    /// effect. Neither has a timeout that only restarts its timer, but it uses up that timer's turn.
     pub(super) fn handle(
         &self,
         state: &mut State<A, H>,
@@ -206,18 +206,17 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         react: React<'_, A>,
     ) -> Option<Effects<A>> {
         let (id, actors) = (actor_of(action)?, &state.actors);
-        let ignored = || matches!(action, ActorModelAction::Deliver { .. }).then(Effects::default);
         let is_lost =
             matches!(action, ActorModelAction::Deliver { src, .. } if self.is_broken(*src, id));
         if is_lost || actors.crashed.get(usize::from(id)) != Some(&false) {
-            return ignored();
+            return matches!(action, ActorModelAction::Deliver { .. }).then(Effects::default);
         }
         let old = &actors.actor_states[usize::from(id)];
         let reaction = react(id, old, action);
-        match self.is_no_op(old, action, &reaction) {
-            true => ignored(),
-            false => Some(self.apply(state, (id, Some(action)), &reaction)),
+        if self.is_no_op(old, action, &reaction) {
+            return Some(Effects::default());
         }
+        Some(self.apply(state, (id, Some(action)), &reaction))
     }
 
     /// Takes a step that no clock causes. A delivery needs its message to be in flight.

@@ -1,9 +1,8 @@
 //! Searches the states after stabilisation, for models whose timers have no durations.
 //!
 //! A timer fires only when no message is in flight. Timers fire in rounds: a timer may fire again
-//! only after every other enabled timer has fired. The steps are those of
-//! `PartialSynchrony`, except that the model's history variable is not
-//! updated.
+//! only after every other enabled timer has fired, with or without an effect. The steps are those
+//! of `PartialSynchrony`, except that the model's history variable is not updated.
 
 use super::Context;
 use super::configurations::{Configuration, IN_FLIGHT_MAX, IdList, SHOWN_STEPS};
@@ -135,10 +134,7 @@ impl Stepping<'_, '_> {
         }
         if enabled.is_empty() {
             enabled.extend(all.inputs(encoded));
-            enabled.retain(|it| {
-                matches!(it.1, Input::Timeout(id) if all.is_due(state[0], id))
-                    && all.step(encoded, *it).is_some()
-            });
+            enabled.retain(|it| matches!(it.1, Input::Timeout(id) if all.is_due(state[0], id)));
             let has_turn = |it: &Event| !matches!(it.1, Input::Timeout(id) if all.lists.get(state[1]).contains(&id));
             if enabled.iter().any(has_turn) {
                 enabled.retain(has_turn);
