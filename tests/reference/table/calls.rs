@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use itertools::Itertools;
 use quorate_checker::check::AnyModel;
-use quorate_checker::report::{Report, RunReport, SAME_STATES, SAME_WORST_CASES};
+use quorate_checker::report::{Report, RunReport};
 use quorate_checker::{
     Condition, Guarded, Liveness, ModelCheck, PartialSynchrony, Running, Settings,
 };
@@ -290,13 +290,6 @@ pub fn settings(task: &Task) -> Settings<'static> {
 pub fn verdicts(check: &impl AnyModel, settings: &Settings<'_>) -> Vec<Verdict> {
     let report = check.check_instance(("model", String::new(), ().into()), settings);
     assert!(report.panic.is_none(), "{:?}", report.panic);
-    for comparison in report
-        .properties
-        .iter()
-        .filter(|it| [SAME_STATES, SAME_WORST_CASES].contains(&it.name))
-    {
-        assert_ne!(comparison.holds, Some(false), "{:?}", comparison.reason);
-    }
     read(&report)
 }
 
@@ -322,13 +315,7 @@ fn read(report: &Report) -> Vec<Verdict> {
         });
     }
     for name in &report.unchecked {
-        all.push(Verdict {
-            name,
-            holds: None,
-            counterexample: None,
-            wait: None,
-            text: String::new(),
-        });
+        all.push(Verdict::undecided(name));
     }
     all
 }

@@ -7,10 +7,12 @@
 //! 4. The row decides most properties, and both verdicts are frequent.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex};
 
 use fastrand::Rng;
 use itertools::Itertools;
+use quorate_checker::report::{SAME_STATES, SAME_WORST_CASES};
 use quorate_reference::{Case, Event, Graph, Predicate, Property, Runs, Timers, Tuple, Wait};
 
 /// Holds the first seed and the number of models, as in `20270109000,2000`.
@@ -72,6 +74,12 @@ pub struct Verdict {
     pub wait: Option<Wait>,
     /// The check's own words, for the message of a failure.
     pub text: String,
+}
+
+impl Verdict {
+    pub fn undecided(name: &'static str) -> Self {
+        Self { name, holds: None, counterexample: None, wait: None, text: String::new() }
+    }
 }
 
 /// How often the reference has found each verdict, and how often the row has too.
@@ -187,6 +195,7 @@ impl Comparison<'_> {
         let verdicts = self.judged(task, &graph);
         // A property may miss a state that the search has skipped, so forbid exactly that state.
         if let Some(seen) = &task.seen
+            && !verdicts.is_empty()
             && let Some(missed) = graph.tuples().difference(&seen.lock().unwrap()).last()
         {
             let mut aimed = task.clone();
@@ -201,7 +210,16 @@ impl Comparison<'_> {
 
     /// The verdicts of the check, in the order of the task's properties.
     fn judged(&mut self, task: &Task, graph: &Graph<'_>) -> Vec<Verdict> {
-        let mut verdicts = (self.row.check)(task);
+        let Ok(mut verdicts) = catch_unwind(AssertUnwindSafe(|| (self.row.check)(task))) else {
+            self.fail(task, &Verdict::undecided("all"), "the check panics");
+            return Vec::new();
+        };
+        let is_comparison = |it: &&Verdict| [SAME_STATES, SAME_WORST_CASES].contains(&it.name);
+        for comparison in verdicts.iter().filter(is_comparison) {
+            if comparison.holds == Some(false) {
+                self.fail(task, comparison, "law 1: the two checkers disagree");
+            }
+        }
         let mut ordered = Vec::new();
         for (name, property) in &task.properties {
             let at = verdicts.iter().position(|it| it.name == *name);

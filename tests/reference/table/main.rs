@@ -564,13 +564,7 @@ fn sample_agrees_with_the_reference() {
         assert_eq!(report.panic, None);
         let mut all = Vec::new();
         for &(name, _) in &task.properties {
-            let mut verdict = Verdict {
-                name,
-                holds: None,
-                counterexample: None,
-                wait: None,
-                text: String::new(),
-            };
+            let mut verdict = Verdict::undecided(name);
             for it in report.observations.iter().filter(|it| it.property == name) {
                 verdict.holds = it.seed.map(|_| it.is_witness);
                 verdict.counterexample = it.counterexample.as_ref().map(calls::events);
