@@ -65,9 +65,11 @@ impl Wrapper for Guarded {
     }
 
     fn takes<S: Spec>(instance: &Instance, action: &GuardedAction) -> bool {
-        action
-            .of_actors()
-            .is_none_or(|it| allows::<S>(instance, it))
+        // The spec's instance with duplicates has no liveness property.
+        *action != GuardedAction::EndDuplicates
+            && action
+                .of_actors()
+                .is_none_or(|it| allows::<S>(instance, it))
     }
 
     /// The guard has removed them.

@@ -227,7 +227,18 @@ fn a_timer_that_always_fires_when_it_has_nothing_to_do_is_fair() {
     assert_eq!(verdict(check().partial_synchrony()).holds, Some(false));
 }
 
-// NEW API
+#[test]
+fn duplicates_that_get_answers_do_not_keep_a_timer_waiting_forever() {
+    let asker = script(&[(0, Start, &[Send(1, 0)])]);
+    let answerer = script(&[
+        (0, Start, &[Set(0)]),
+        (ANY, Message(0), &[Send(0, 1)]),
+        (0, Timer(0), &[Become(1)]),
+    ]);
+    let check = eventually(duplicating([asker, answerer]), 1);
+    assert_eq!(verdict(check.guarded(Guard::new(2))).holds, Some(true));
+}
+
 #[test]
 fn more_equal_messages_than_the_cap_leave_a_property_undecided() {
     let undecided = verdict(never(counting(5), 9).guarded(Guard::new(2)));

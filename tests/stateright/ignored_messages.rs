@@ -360,24 +360,18 @@ fn twenty_messages_of_which_any_reaches_the_goal_need_few_states() {
     check.state_limit(100).assert_properties();
 }
 
-/// The client sends a request and a wake-up call together. The server accepts the request until the
-/// wake-up call arrives, and asks for both again when its timer fires.
+/// At each timeout, the actor sends itself a request (0) and a reset (1). It accepts the request only
+/// until the reset arrives.
 #[test]
 fn a_lossy_network_does_not_hold_a_message_back_until_it_has_an_effect() {
-    let client = script(&[(ANY, Message(2), &[Send(1, 0), Send(1, 1)])]);
-    let server = script(&[
-        (0, Start, &[Set(0), Set(1)]),
-        (0, Timer(0), &[Become(1), Set(0)]),
-        (1, Timer(1), &[Send(0, 2), Set(1)]),
-        (0, Timer(1), &[Set(1)]),
-        (1, Timer(0), &[Send(0, 2), Set(0)]),
+    let actor = script(&[
+        (0, Start, &[Set(0)]),
+        (ANY, Timer(0), &[Become(1), Send(0, 0), Send(0, 1), Set(0)]),
         (1, Message(0), &[Become(2)]),
         (1, Message(1), &[Become(0)]),
     ]);
-    let is_served = |_: &Scripts, state: &State| *state.actor_states[1] == 2;
-    let model = || {
-        lossy([client.clone(), server.clone()]).property(Expectation::Eventually, GOAL, is_served)
-    };
+    let is_served = |_: &Scripts, state: &State| *state.actor_states[0] == 2;
+    let model = || lossy([actor.clone()]).property(Expectation::Eventually, GOAL, is_served);
     for check in [
         actors(model()),
         ModelCheck::new(model()),

@@ -205,6 +205,7 @@ fn every_sampled_step_is_a_step_of_stateright() {
         let mut case = Case::random(&mut fastrand::Rng::with_seed(seed));
         case.transport = Transport::Duplicating;
         case.crashes = 1;
+        case.requests.clear();
         let model = case.model();
         let liveness =
             Liveness::eventually_always(GOAL, |all: &Running<'_, Peer>| all[0].1.level > 0)

@@ -50,15 +50,3 @@ pub mod roster;
 pub mod sketches;
 #[doc(hidden)]
 pub mod three_phase_commit;
-
-pub(crate) fn opt<A: stateright::actor::Actor>(
-    mut g: quorate_checker::Guard<A>,
-) -> quorate_checker::Guard<A> {
-    if std::env::var("MERGE").is_ok() {
-        g = g.merge_equal_messages();
-    }
-    if std::env::var("ERASE").is_ok() {
-        g = g.erase_crashed_states();
-    }
-    g
-}

@@ -62,6 +62,7 @@ enum Input {
 enum Target {
     Actor(usize),
     Others,
+    Itself,
     Sender,
     Remembered,
 }
@@ -108,6 +109,7 @@ impl Peer {
                         let is_receiver = match target {
                             Target::Actor(actor) => to == Id::from(actor),
                             Target::Others => to != me,
+                            Target::Itself => to == me,
                             Target::Sender => to == sender,
                             Target::Remembered => Some(to) == state.peer,
                         };
@@ -419,7 +421,14 @@ impl Shape {
             Input::Message(_) => one_of(random, &[anyone, Target::Sender, Target::Sender]),
             _ => one_of(
                 random,
-                &[anyone, anyone, anyone, Target::Others, Target::Remembered],
+                &[
+                    anyone,
+                    anyone,
+                    anyone,
+                    Target::Others,
+                    Target::Remembered,
+                    Target::Itself,
+                ],
             ),
         }
     }

@@ -77,6 +77,8 @@ pub(crate) struct World {
     pub client: Option<Clock>,
     /// The requests that this client has yet to send at this moment.
     pub batch: Vec<Envelope<u8>>,
+    /// Under a guard, whether the network has stopped duplicating messages.
+    pub duplicates_end: bool,
     pub crashes: usize,
     pub losses: usize,
     /// The processes on one side of a partition.

@@ -342,6 +342,7 @@ pub fn events(run: &RunReport) -> Vec<Event> {
         events.push(match numbers[..] {
             _ if text.contains("all messages in flight are lost") => Event::DropAll,
             _ if text.contains("stabilises") || text.starts_with("time passes") => continue,
+            _ if text.contains("stops duplicating") => continue,
             _ if text.contains("partitions") => Event::Partition,
             [dst, msg, src] if text.contains("receives") => Event::Deliver(envelope(src, dst, msg)),
             [msg, src, dst] if text.contains("loses") => Event::Drop(envelope(src, dst, msg)),

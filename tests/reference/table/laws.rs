@@ -78,7 +78,13 @@ pub struct Verdict {
 
 impl Verdict {
     pub fn undecided(name: &'static str) -> Self {
-        Self { name, holds: None, counterexample: None, wait: None, text: String::new() }
+        Self {
+            name,
+            holds: None,
+            counterexample: None,
+            wait: None,
+            text: String::new(),
+        }
     }
 }
 

@@ -159,6 +159,9 @@ where
     if !faults.recovers {
         guard = guard.without_recovery();
     }
+    // Retransmissions pile up at a process that is down, or if timers do not wait for them. The
+    // properties read only the history.
+    guard = guard.merge_equal_messages().erase_crashed_states();
     if faults.partitions {
         guard = guard.partition();
     }
@@ -168,7 +171,7 @@ where
             DECIDES,
             Condition::eventually_always(|_, it| none_waits::<P>(it)),
         ))
-        .guarded(crate::opt(guard))
+        .guarded(guard)
 }
 
 /// Whether every participant that is in doubt is down.

@@ -110,7 +110,9 @@ fn check<P: AtomicCommit + Commitment>(size: &Parameters, ledger: &Ledger<P>) ->
         check = check.with_disks(disks(lost));
     }
     if size.timers == Timers::Accurate {
-        return Box::new(check.guarded(crate::opt(failure_detector(ledger).losses(0))));
+        // Retransmissions pile up at a process that is down.
+        let guard = failure_detector(ledger).losses(0).merge_equal_messages();
+        return Box::new(check.guarded(guard));
     }
     let mut check = check.partial_synchrony().bound(is_within_bounds);
     if size.is_atomic() {

@@ -27,14 +27,12 @@ pub(super) fn guarded<P: Replicated>(
 ) -> Box<dyn AnyModel> {
     let own = protocol.clone();
     // A site ignores an operation until the earlier ones of its client have returned.
-    let guard = crate::opt(guard)
-        .repeat_requests()
-        .due(move |reachable, owner, timer| {
-            let processes = reachable
-                .iter()
-                .filter_map(|(id, it)| Some((*id, &it.site()?.process)));
-            is_accurate(&own, &processes.collect_vec(), owner, timer)
-        });
+    let guard = guard.repeat_requests().due(move |reachable, owner, timer| {
+        let processes = reachable
+            .iter()
+            .filter_map(|(id, it)| Some((*id, &it.site()?.process)));
+        is_accurate(&own, &processes.collect_vec(), owner, timer)
+    });
     match P::TERMS {
         None => Box::new(check.guarded(guard)),
         Some(terms) => Box::new(

@@ -21,8 +21,12 @@ pub(super) fn with_explanations<P: Replicated>(
     let processes = (0..).map(ProcessId).take(protocol.processes());
     let names = processes.map(|id| protocol.name(id));
     let own = protocol.protocol.clone();
+    let mut names = Vec::from_iter(names.chain(["clients".to_owned()]));
+    if matches!(&model.actors[0], Member::Site(site) if site.observer.is_some()) {
+        names.push("observer".to_owned());
+    }
     ModelCheck::erased(model)
-        .actor_names(names.chain(["clients".to_owned()]))
+        .actor_names(names)
         .show_actors(move |id, state, _| state.map_or_else(Vec::new, |it| facts(&own, id, it)))
         .show_history(History::phrases)
         .describe_history(operations)

@@ -136,6 +136,11 @@ fn with_faults<P: Replicated>(
             site.begins_in = Some(ready);
         }
     }
+    // A guard would deliver each response to the actor that chooses the workload, which ignores it.
+    if !is_asynchronous && scenario.clients.len() > 1 {
+        let observer = Some(Id::from(sites.len() + 1));
+        sites.iter_mut().for_each(|site| site.observer = observer);
+    }
     let mut model = model(sites, &scenario.clients, is_asynchronous);
     if is_asynchronous {
         model = model.lossy_network(LossyNetwork::Yes);
@@ -245,6 +250,9 @@ fn with_accurate_timeouts<P: Replicated>(
     }
     if scenario.gone_for_good {
         guard = guard.without_recovery();
+    } else if scenario.restarts {
+        // Retransmissions pile up at a process that is down until it recovers.
+        guard = guard.merge_equal_messages();
     }
     guarded(check, protocol, guard)
 }

@@ -96,6 +96,8 @@ pub struct Site<P: Replicated> {
     pub is_lost: fn(&P::Message) -> bool,
     /// The state in which the process begins, unless it begins with an empty disk.
     pub begins_in: Option<P::State>,
+    /// The id that gets the responses in place of the clients. Only the history reads them.
+    pub observer: Option<Id>,
 }
 
 /// The progress of a client. It survives a crash of the client's process.
@@ -207,6 +209,7 @@ impl<P: Replicated> Site<P> {
             round_max: u64::MAX,
             is_lost: |_| false,
             begins_in: None,
+            observer: None,
         };
         nodes.into_iter().map(site).collect()
     }
@@ -344,7 +347,10 @@ impl<P: Replicated> Site<P> {
                 }
                 Command::Send(to, adapter::Message::Output(output)) => {
                     if let Some(completion) = site.complete(&output) {
-                        out.send(to, adapter::Message::Output(completion));
+                        out.send(
+                            self.observer.unwrap_or(to),
+                            adapter::Message::Output(completion),
+                        );
                     }
                 }
                 Command::SetTimer(timer, durations) => out.set_timer(timer, durations),

@@ -370,7 +370,7 @@ pub(crate) fn check(parameters: &Parameters, reading: Participants) -> Box<dyn A
     let guard = Guard::new(usize::from(participants) + 1)
         .crashes(parameters.crashes.into())
         .losses(parameters.losses.into());
-    Box::new(expecting(check, parameters).guarded(crate::opt(guard)))
+    Box::new(expecting(check, parameters).guarded(guard))
 }
 
 /// The application makes one attempt to commit for each start of the coordinator.

@@ -149,10 +149,15 @@ fn liveness(mut check: Check, size: &Parameters) -> Check {
 
 /// The faults that the guard allows.
 fn guard(size: &Parameters, protocol: &ThreePhaseCommit) -> Guard<Node<ThreePhaseCommit>> {
-    let mut guard = crate::opt(failure_detector(protocol))
+    // The properties of states are about operational processes, as in the spec.
+    let mut guard = failure_detector(protocol)
         .erase_crashed_states()
         .crashes(size.crashes.into())
         .losses(size.losses.into());
+    // Retransmissions pile up at a process that is down until it recovers.
+    if size.restarts() {
+        guard = guard.merge_equal_messages();
+    }
     if !size.recovery {
         guard = guard.without_recovery();
     }

@@ -24,7 +24,7 @@ const RETRIES: &str = "If retries fill the network, call `ModelCheck::partial_sy
                        boundary then limits only the runs before stabilisation.";
 const NEEDS_MEMORY: &str = "This search compares states with `==`. `trust_hash` or --trust-hash true \
                             needs far less memory, but may merge different states.";
-const INTERNS: &str = "`quorate_checker::actors` also needs far less memory, and merges none.";
+const INTERNS: &str = "`quorate_checker::actors` needs far less memory too, and merges no states.";
 const NEEDS_DEPTH: &str = "No run within the depth bound decides it: raise or remove the bound.";
 const HAS_DURATIONS: &str = "This verdict assumes that timers take turns. Their durations are checked \
                              only without `timers_take_turns`.";

@@ -26,12 +26,12 @@ where
     /// | --- | --- |
     /// | timers | fire only while no message has yet to arrive and no random choice is pending, and only if they are [due](Guard::due) |
     /// | messages | arrive in any order, and each send arrives once, even if it is ignored; the number of equal ones in flight has a [cap](Guard::copies) |
-    /// | duplicates | arrive at any later time, or never, if the network duplicates |
+    /// | duplicates | arrive at any later time, or never, if the network duplicates; until they end, equal messages in flight count as one |
     /// | crashes | are [counted](Guard::crashes); a crashed process keeps its state until it recovers, and its messages in flight may be lost |
     /// | other losses | are [counted](Guard::losses) |
     /// | [clients](Guard::new) that are actors | never crash; the timers of processes do not wait for their messages or choices |
     /// | other clients | each request arrives [any number of times](Guard::repeat_requests), or never; only the history sees a response |
-    /// | fairness | the actors' messages arrive, random choices are made, timers fire, and crashed actors [recover](Guard::without_recovery) |
+    /// | fairness | the actors' messages arrive, random choices are made, timers fire, duplicates end, and crashed actors [recover](Guard::without_recovery) |
     /// | [deadlocks](Self::deadlock_free) | are not prevented by a fault, a duplicate, a repeated request, or a timer that may not fire |
     ///
     /// ```

@@ -32,6 +32,8 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
         let declared = self.erased_actors();
         let mut model = Guarded::new(Arc::clone(&declared.model), guard);
         model.tracks_requests = declared.own.iter().any(|it| it.name == NO_DEADLOCK);
+        model.ends_duplicates =
+            model.duplicates() && declared.own.iter().any(|it| it.condition.is_liveness());
         of_guarded(model, &declared, self.scopes)
     }
 
@@ -101,8 +103,8 @@ fn quotient(
 
 /// The same property for the guarded model.
 fn lifted(property: &Property<ErasedActors>) -> Property<Guarded> {
-    // A partition is no step of the actors.
-    let of_partition = matches!(property.condition, Condition::EveryStep(_));
+    // The guard's own steps are none of the actors.
+    let of_own_step = matches!(property.condition, Condition::EveryStep(_));
     let mut lifted = property.map::<Guarded>(
         &|holds| {
             let holds = holds.clone();
@@ -115,7 +117,7 @@ fn lifted(property: &Property<ErasedActors>) -> Property<Guarded> {
             Predicate::new(Arc::new(move |guarded, from, action, to| {
                 match action.of_actors() {
                     Some(it) => holds(&guarded.model, &from.actors, it, &to.actors),
-                    None => of_partition,
+                    None => of_own_step,
                 }
             }))
         },

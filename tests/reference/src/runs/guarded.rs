@@ -67,6 +67,18 @@ impl Guard {
                 steps.push(step);
             }
         }
+        if duplicates(case, world) {
+            let mut next = World {
+                duplicates_end: true,
+                ..world.clone()
+            };
+            next.arrived.retain(|it| world.requests.contains(it));
+            steps.push(Step::new(
+                Event::Stabilise,
+                Duty::Weak(Class::AnyStep),
+                next,
+            ));
+        }
         if self.has_partition && world.apart.is_empty() {
             for apart in (1..self.processes).powerset().skip(1) {
                 let next = World {
@@ -88,7 +100,7 @@ impl Guard {
         };
         for envelope in world.next_messages() {
             let mut rest = world.without(envelope);
-            if case.transport == Transport::Duplicating {
+            if duplicates(case, world) {
                 rest.arrived.insert(envelope);
             }
             let link = Class::Link(envelope.src.into(), envelope.dst.into());
@@ -138,7 +150,7 @@ impl Guard {
             && world.apart.contains(&one) != world.apart.contains(&other)
     }
 
-    pub(super) fn tidy(&self, world: &mut World) {
+    pub(super) fn tidy(&self, case: &Case, world: &mut World) {
         world.clocks().for_each(|clock| *clock = Clock::default());
         let before = world.clone();
         let can_arrive = |envelope: &Envelope<u8>| {
@@ -154,8 +166,12 @@ impl Guard {
         let is_request = |it: &mut Envelope<u8>| usize::from(it.src) >= first_requester;
         world.requests.extend(world.owed.extract_if(.., is_request));
         world.arrived.retain(can_arrive);
-        if self.merges_equal_messages {
+        if self.merges_equal_messages || duplicates(case, world) {
             world.owed.dedup();
         }
     }
+}
+
+fn duplicates(case: &Case, world: &World) -> bool {
+    case.transport == Transport::Duplicating && !world.duplicates_end
 }

@@ -90,7 +90,7 @@ impl Runs {
         match self {
             Self::Asynchronous => asynchronous::tidy(case, world),
             Self::Stabilising(stabilisation) => stabilisation.tidy(case, world),
-            Self::Guarded(guard) => guard.tidy(world),
+            Self::Guarded(guard) => guard.tidy(case, world),
         }
     }
 

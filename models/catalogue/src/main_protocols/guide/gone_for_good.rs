@@ -34,5 +34,5 @@ pub fn check() -> Box<dyn AnyModel> {
             NON_BLOCKING,
             Condition::eventually_always(|_, it| none_waits(it)),
         ));
-    Box::new(check.guarded(crate::opt(guard.without_recovery())))
+    Box::new(check.guarded(guard.without_recovery()))
 }

@@ -121,7 +121,7 @@ pub fn check() -> Box<dyn AnyModel> {
         .property(Property::holds(COMMITS, all_commit));
     let guard =
         Guard::new(SERVERS).due(move |all, owner, timer| is_accurate(&protocol, all, owner, timer));
-    Box::new(check.guarded(crate::opt(guard)))
+    Box::new(check.guarded(guard))
 }
 
 fn begins_with_chosen(server: &State<Register>) -> bool {

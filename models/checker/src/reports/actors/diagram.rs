@@ -108,6 +108,7 @@ impl Builder<'_> {
         let (lane, mark, text) = match action {
             Action::Stabilise(..) => return self.stabilise(number, next),
             Action::Wait => return,
+            Action::EndDuplicates => (0, None, "duplicates end".to_owned()),
             Action::Partition(apart) => {
                 let names = apart.iter().map(|id| actor_name(self.names, *id));
                 let text = format!("partition: {} cut off", names.format(", "));
@@ -179,6 +180,7 @@ impl Builder<'_> {
             | Action::Choose(..)
             | Action::Stabilise(..)
             | Action::Partition(_)
+            | Action::EndDuplicates
             | Action::Wait => {}
         }
         self.send(before.sent(action, next));

@@ -140,6 +140,8 @@ pub enum Action {
     Stabilise(Vec<usize>, Removed, Option<&'static str>),
     /// These actors lose contact with the other processes.
     Partition(Vec<usize>),
+    /// No message arrives a second time from now on.
+    EndDuplicates,
     /// Time passes.
     Wait,
 }
@@ -170,7 +172,11 @@ impl Action {
             | Self::Crash(id)
             | Self::Recover(id)
             | Self::Choose(id, ..) => Some(id),
-            Self::Drop(_) | Self::Stabilise(..) | Self::Partition(_) | Self::Wait => None,
+            Self::Drop(_)
+            | Self::Stabilise(..)
+            | Self::Partition(_)
+            | Self::EndDuplicates
+            | Self::Wait => None,
         }
     }
 }

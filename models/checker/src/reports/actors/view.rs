@@ -181,6 +181,7 @@ impl ActorView<ErasedModel> {
             GuardedAction::Actors(action) | GuardedAction::Duplicate(action) => {
                 Action::read(action)
             }
+            GuardedAction::EndDuplicates => Action::EndDuplicates,
             GuardedAction::Partition(apart) => {
                 Action::Partition(apart.iter().copied().map_into().collect())
             }
@@ -326,6 +327,7 @@ impl Narrator {
             }
             Action::Choose(id, key, option) => format!("{} chooses {option} for {key}", name(id)),
             Action::Wait => "time passes".to_owned(),
+            Action::EndDuplicates => "the network stops duplicating messages".to_owned(),
             Action::Partition(apart) => {
                 let apart = apart.iter().map(name).join(" and ");
                 format!("the network partitions, and cuts off {apart}")
@@ -548,7 +550,7 @@ impl<M: Checkable> Shows<M> for ActorView<M> {
                 | Action::Recover(_)
                 | Action::Stabilise(..)
                 | Action::Partition(_) => ActionKind::Fault,
-                Action::Choose(..) => ActionKind::Other,
+                Action::Choose(..) | Action::EndDuplicates => ActionKind::Other,
             },
         }
     }
@@ -608,7 +610,7 @@ impl<M: Checkable> Shows<M> for ActorView<M> {
         let action = (self.reader.action)(action);
         matches!(
             action,
-            Action::Stabilise(..) | Action::Partition(_) | Action::Wait
+            Action::Stabilise(..) | Action::Partition(_) | Action::EndDuplicates | Action::Wait
         )
     }
 
@@ -622,6 +624,7 @@ impl<M: Checkable> Shows<M> for ActorView<M> {
             | Action::Choose(..)
             | Action::Stabilise(..)
             | Action::Partition(_)
+            | Action::EndDuplicates
             | Action::Wait => None,
         }
     }

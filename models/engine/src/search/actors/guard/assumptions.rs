@@ -51,6 +51,11 @@ impl Guarded {
         if self.crashes_max > 0 && !self.guard.faults.stays_down {
             fairness.push(recoveries);
         }
+        if self.ends_duplicates {
+            fairness.push(Fairness::weak("the end of duplicates", |_, action| {
+                (*action == GuardedAction::EndDuplicates).then_some(0)
+            }));
+        }
         fairness
     }
 

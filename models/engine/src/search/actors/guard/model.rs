@@ -27,6 +27,8 @@ pub struct Guarded {
     blank: Vec<Arc<ErasedState>>,
     /// Whether a state shows which requests have had an effect. Only deadlocks depend on that.
     pub(crate) tracks_requests: bool,
+    /// Whether duplicates can end. Only liveness depends on that.
+    pub(crate) ends_duplicates: bool,
     /// Set once a search has met more equal messages than [`Guard::copies`] allows.
     pub(super) exceeds_cap: Arc<AtomicBool>,
     /// The guard does not use this. `Quotient` takes a plain function, which finds it here.
@@ -40,25 +42,25 @@ pub enum GuardedAction {
     Actors(Action),
     /// The delivery of a message that has already arrived. It never has to happen.
     Duplicate(Action),
+    /// The network stops duplicating messages. Endless duplicates could keep every timer waiting.
+    EndDuplicates,
     /// These processes lose contact with the others.
     Partition(Vec<Id>),
 }
 
 impl GuardedAction {
-    /// The action of the `ActorModel`, unless this is a partition.
+    /// The action of the `ActorModel`, if this is one.
     pub fn of_actors(&self) -> Option<&Action> {
         match self {
             Self::Actors(action) | Self::Duplicate(action) => Some(action),
-            Self::Partition(_) => None,
+            Self::EndDuplicates | Self::Partition(_) => None,
         }
     }
 
-    fn is_fault(&self) -> bool {
+    /// Whether this action prevents a deadlock.
+    fn is_progress(&self) -> bool {
         use ActorModelAction::{Crash, Drop};
-        matches!(
-            self,
-            Self::Actors(Crash(_) | Drop(_)) | Self::Duplicate(_) | Self::Partition(_)
-        )
+        matches!(self, Self::Actors(action) if !matches!(action, Crash(_) | Drop(_)))
     }
 }
 
@@ -105,6 +107,7 @@ impl Guarded {
             losses_max: faults.losses.unwrap_or(usize::from(is_lossy)),
             blank: model.init_states().remove(0).actor_states,
             tracks_requests: false,
+            ends_duplicates: false,
             exceeds_cap: Arc::default(),
             canonical: None,
             model,
@@ -158,7 +161,7 @@ impl Guarded {
     pub(crate) fn can_progress(&self, state: &GuardedState) -> bool {
         let mut actions = Vec::new();
         self.actions(state, &mut actions);
-        actions.retain(|action| !action.is_fault());
+        actions.retain(|action| action.is_progress());
         let mut successors = actions
             .into_iter()
             .filter_map(|it| self.next_state(state, it));
@@ -178,6 +181,11 @@ impl Guarded {
         } else {
             GuardedAction::Actors(action)
         }
+    }
+
+    /// Whether the network, and not a client, repeats a message.
+    fn duplicates_message(&self, action: &GuardedAction) -> bool {
+        matches!(action, GuardedAction::Duplicate(ActorModelAction::Deliver { src, .. }) if !self.is_request(*src))
     }
 
     /// The actor whose work this is: an owed delivery of its message, or its random choice, such as
@@ -295,6 +303,10 @@ impl Guarded {
         let mut next = match action {
             GuardedAction::Actors(action) => self.step(state, action)?,
             GuardedAction::Duplicate(action) => self.deliver_again(state, action)?,
+            GuardedAction::EndDuplicates => GuardedState {
+                duplicates: false,
+                ..state.with_actors(state.without_duplicates().into_owned())
+            },
             GuardedAction::Partition(apart) => GuardedState {
                 apart,
                 ..state.with_actors(state.without_duplicates().into_owned())
@@ -315,8 +327,10 @@ impl Guarded {
         let mut owed = std::mem::take(bag_of(&mut state.actors));
         let undeliverable = owed.extract_if(|it, _| !self.can_arrive(&state, it));
         state.undeliverable = undeliverable.map(|(envelope, _)| envelope).collect();
+        // While the network duplicates, one copy stands for any number of them.
+        let merges = self.merges_equal_messages() || state.duplicates;
         for (envelope, copies) in owed.iter_mut() {
-            if self.merges_equal_messages() || self.is_request(envelope.src) {
+            if merges || self.is_request(envelope.src) {
                 *copies = 1;
             }
         }
@@ -353,6 +367,7 @@ impl Model for Guarded {
             actors: self.started(),
             owed: None,
             arrived: BTreeSet::new(),
+            duplicates: self.duplicates(),
             has_idled: false,
             apart,
             processes: self.processes(),
@@ -377,7 +392,13 @@ impl Model for Guarded {
             it.of_actors()
                 .is_some_and(|it| self.allows(state, it, first_worker))
         });
+        if !state.duplicates {
+            own.retain(|it| !self.duplicates_message(it));
+        }
         actions.append(&mut own);
+        if state.duplicates && self.ends_duplicates {
+            actions.push(GuardedAction::EndDuplicates);
+        }
         let losses = self.losses(state).into_iter().map(ActorModelAction::Drop);
         actions.extend(losses.map(GuardedAction::Actors));
         if self.guard.faults.partition == Partition::AtAnyTime && state.apart.is_empty() {

@@ -25,6 +25,8 @@ pub struct GuardedState {
     /// The messages that have arrived, and may arrive again.
     #[doc(hidden)]
     pub arrived: BTreeSet<Envelope<Key>>,
+    /// Whether the network still duplicates messages.
+    pub(super) duplicates: bool,
     /// Each timeout without an effect flips this, and any other step clears it. Fairness counts only
     /// steps to another state, and would otherwise make a timer wait until it has an effect.
     pub(super) has_idled: bool,
@@ -113,6 +115,7 @@ impl GuardedState {
             &self.actors,
             &self.owed,
             &self.arrived,
+            self.duplicates,
             &self.apart,
             self.crashes,
             self.losses,
