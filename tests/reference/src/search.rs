@@ -186,7 +186,9 @@ impl<'a> Graph<'a> {
             for step in self.runs.steps(self.case, &world) {
                 let is_silent = match step.event {
                     Event::Tick | Event::Stabilise => true,
-                    Event::Deliver(it) => world.ignores(self.case, it),
+                    Event::Deliver(_) => {
+                        step.next.locals == world.locals && step.next.history == world.history
+                    }
                     Event::Timeout(..) => {
                         world.is_stable
                             && step.next.owed.is_empty()
@@ -194,7 +196,10 @@ impl<'a> Graph<'a> {
                     }
                     _ => false,
                 };
-                if is_silent && all.insert(step.next.clone()) {
+                if is_silent
+                    && step.next.owed.len() <= MESSAGES_MAX
+                    && all.insert(step.next.clone())
+                {
                     open.push(step.next);
                 }
             }

@@ -49,14 +49,26 @@ pub fn runs_with_turns(random: &mut Rng, case: &mut Case) -> Runs {
     Runs::Stabilising(stabilisation(random, case, Timers::TakeTurns))
 }
 
-/// The runs that stabilise, and whose timers then have durations.
-pub fn runs_with_durations(random: &mut Rng, case: &mut Case) -> Runs {
+fn with_durations(random: &mut Rng, case: &Case) -> Stabilisation {
     let mut options = stabilisation(random, case, Timers::HaveDurations);
     options.has_ordered_links = sometimes(random);
     if sometimes(random) {
         options.client = Some((3, case.requests_of(random.u8(..2))));
     }
-    Runs::Stabilising(options)
+    options
+}
+
+/// The runs that stabilise, and whose timers then have durations.
+pub fn runs_with_durations(random: &mut Rng, case: &mut Case) -> Runs {
+    Runs::Stabilising(with_durations(random, case))
+}
+
+/// The same runs, in which a sample evaluates the invariants at every step.
+pub fn sampled_runs(random: &mut Rng, case: &mut Case) -> Runs {
+    Runs::Stabilising(Stabilisation {
+        has_only_early_safety: false,
+        ..with_durations(random, case)
+    })
 }
 
 /// The `ActorModel`'s own liveness properties are checked on runs that stabilise with all actors up.

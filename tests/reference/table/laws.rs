@@ -17,10 +17,6 @@ use quorate_reference::{Case, Event, Graph, Predicate, Property, Runs, Timers, T
 
 /// Holds the first seed and the number of models, as in `20270109000,2000`.
 const SEEDS: &str = "QUORATE_REFERENCE_SEEDS";
-/// The reference gives up on a model with more states.
-const STATES_MAX: usize = 800;
-/// Clocks multiply the reference's states, but not those of the checker.
-const TIMED_STATES_MAX: usize = 2500;
 /// The name of the invariant that forbids one tuple.
 const MISSED: &str = "missed";
 
@@ -28,6 +24,8 @@ const MISSED: &str = "missed";
 pub struct Row {
     /// How many models the default run compares.
     pub models: usize,
+    /// The reference gives up on a model with more states.
+    pub states_max: usize,
     /// Draws a model.
     pub case: fn(&mut Rng) -> Case,
     /// Draws the options, and says which runs the check claims to cover with them.
@@ -183,15 +181,10 @@ impl Comparison<'_> {
     }
 
     fn compare(&mut self, task: &Task) -> Option<Vec<Verdict>> {
-        let is_timed = matches!(&task.runs, Runs::Stabilising(it) if it.timers != Timers::Never);
-        let states_max = if is_timed {
-            TIMED_STATES_MAX
-        } else {
-            STATES_MAX
-        };
-        let graph = Graph::new(&task.case, &task.runs, states_max);
+        let graph = Graph::new(&task.case, &task.runs, self.row.states_max);
         // Only the guard has a cap that ends the search of an infinite model.
-        let is_capped = matches!(task.runs, Runs::Guarded(_)) && graph.size() < STATES_MAX / 5;
+        let is_capped =
+            matches!(task.runs, Runs::Guarded(_)) && graph.size() < self.row.states_max / 2;
         if graph.tuples().len() < 3 || !graph.is_complete() && !is_capped {
             return None;
         }

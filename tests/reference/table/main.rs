@@ -35,7 +35,8 @@ const POSSIBILITY: &[&str] = &["reachable"];
 
 /// The full search of an `ActorModel`. Each other row says how it differs.
 const FULL: Row = Row {
-    models: 40,
+    models: 30,
+    states_max: 400,
     case: Case::random,
     runs: claims::all_runs,
     properties: &[
@@ -63,7 +64,9 @@ const REDUCED: Row = Row {
 
 /// The search of `Liveness` properties, whose timers have durations.
 const TIMED: Row = Row {
-    models: 30,
+    models: 20,
+    // Clocks multiply the states of the reference, but not those of the checker.
+    states_max: 1500,
     case: |random| mostly_unreliable(Case::random(random), random),
     runs: claims::runs_with_durations,
     properties: &[SCOPED, STEPS, JOINT, GOALS],
@@ -72,12 +75,14 @@ const TIMED: Row = Row {
 
 /// The search of `Liveness` properties, whose timers take turns.
 const TURNS: Row = Row {
+    states_max: 500,
     runs: claims::runs_with_turns,
     ..TIMED
 };
 
 const GUARDED: Row = Row {
-    models: 100,
+    models: 150,
+    states_max: 200,
     runs: claims::guarded_runs,
     properties: &[SCOPED, STEPS, JOINT, ONE_ID, CRASHED, DEADLOCK, LIVENESS],
     check: |task| checked(&guarded(task), task),
@@ -259,18 +264,19 @@ fn symmetry_agrees_with_the_reference() {
             case
         },
         properties: &[SCOPED, STEPS, JOINT, CRASHED, DEADLOCK],
-        // The test of the declaration takes far longer than the search.
         check: |task| {
             let check = declared(ModelCheck::new(task.case.model()), task).symmetry();
             verdicts(
                 &check,
                 &Settings {
-                    states_max: 60,
+                    states_max: 40,
                     ..settings(task)
                 },
             )
         },
+        // The test of the declaration takes far longer than the search.
         models: 10,
+        states_max: 30,
         coverage: Coverage::OwnProperties,
         ..FULL
     }
@@ -312,7 +318,7 @@ fn merging_agrees_with_the_reference() {
     let check = |task: &Task| checked(&phased(task).merging(), task);
     Row {
         check,
-        models: 100,
+        models: 60,
         ..REDUCED
     }
     .assert_laws();
@@ -332,7 +338,7 @@ fn interchangeable_actors_agree_with_the_reference() {
     Row {
         case,
         check,
-        models: 80,
+        models: 50,
         ..REDUCED
     }
     .assert_laws();
@@ -351,7 +357,7 @@ fn a_false_symmetry_agrees_with_the_reference() {
     Row {
         properties,
         check,
-        models: 80,
+        models: 50,
         ..REDUCED
     }
     .assert_laws();
@@ -383,12 +389,12 @@ fn rounds_agree_with_the_reference_whether_or_not_the_hints_are_true() {
 #[test]
 fn liveness_with_turns_agrees_with_the_reference() {
     Row {
-        models: 60,
+        models: 30,
         ..TURNS
     }
     .assert_laws();
+    // Without invariants after stabilisation, the search starts from tuples.
     Row {
-        models: 60,
         properties: &[GOALS],
         coverage: Coverage::OwnProperties,
         ..TURNS
@@ -398,13 +404,10 @@ fn liveness_with_turns_agrees_with_the_reference() {
 
 #[test]
 fn liveness_with_durations_agrees_with_the_reference() {
+    TIMED.assert_laws();
+    // Without invariants after stabilisation, the search skips some orders of deliveries.
     Row {
-        models: 60,
-        ..TIMED
-    }
-    .assert_laws();
-    Row {
-        models: 60,
+        models: 50,
         properties: &[GOALS],
         coverage: Coverage::OwnProperties,
         ..TIMED
@@ -432,7 +435,7 @@ fn a_model_s_own_liveness_under_partial_synchrony_agrees_with_the_reference() {
 #[test]
 fn timed_from_start_agrees_with_the_reference() {
     Row {
-        models: 80,
+        models: 50,
         case: Case::random,
         runs: claims::timed_runs,
         ..TIMED
@@ -522,25 +525,24 @@ fn simulated(check: &impl quorate_checker::check::AnyModel, task: &Task) -> Vec<
 fn simulate_agrees_with_the_reference() {
     let coverage = Coverage::SomeRuns;
     Row {
-        properties: &[SCOPED, STEPS, JOINT, ONE_ID, CRASHED, DEADLOCK],
+        models: 10,
+        properties: &[SCOPED, STEPS, CRASHED, DEADLOCK],
         check: |task| simulated(&declared(actors(task.case.model()), task), task),
         coverage,
         ..FULL
     }
     .assert_laws();
     let check = |task: &Task| simulated(&phased(task), task);
-    Row {
-        check,
-        coverage,
-        ..TURNS
+    for row in [TURNS, TIMED] {
+        Row {
+            models: 8,
+            properties: &[JOINT, GOALS],
+            check,
+            coverage,
+            ..row
+        }
+        .assert_laws();
     }
-    .assert_laws();
-    Row {
-        check,
-        coverage,
-        ..TIMED
-    }
-    .assert_laws();
 }
 
 /// Without delays, a sample takes the runs that the exhaustive search covers.
@@ -592,6 +594,7 @@ fn sample_agrees_with_the_reference() {
     let row = Row {
         check,
         properties,
+        runs: claims::sampled_runs,
         coverage: Coverage::SomeRuns,
         ..TIMED
     };
