@@ -299,7 +299,6 @@ impl Comparison<'_> {
             if self.row.coverage != Coverage::SomeRuns {
                 is_decisive &= found[1] * 2 > expected[1] && found[1] * 10 > all;
             }
-            println!("TALLY {is_liveness} {found:?} of {expected:?}");
             assert!(is_decisive, "law 4: {:?}", self.tallies);
         }
     }
