@@ -210,6 +210,7 @@ impl Case {
             is_symmetric,
             activity: one_of(random, &[100, 140, 180]) / count as u8,
             saves: chance(random, 40),
+            flaps: chance(random, 15),
         };
         let common = Arc::new(shape.rules(random, 0));
         let mut actors = Vec::new();
@@ -343,6 +344,7 @@ struct Shape {
     /// The percentage of inputs that have a rule. More actors get fewer, to keep the model small.
     activity: u8,
     saves: bool,
+    flaps: bool,
 }
 
 impl Shape {
@@ -367,6 +369,9 @@ impl Shape {
                 rules.insert((level, input), vec![set(random, timer)]);
             }
         }
+        if self.flaps && me == 0 {
+            flap(random, &mut rules);
+        }
         rules
     }
 
@@ -383,10 +388,10 @@ impl Shape {
             Input::Start | Input::Timer(_) => random.u8(..=LAST_MESSAGE),
         };
         if sent <= LAST_MESSAGE && chance(random, 50) {
-            let send = Effect::Send(self.target(random, me, input), sent);
-            effects.push(send);
-            if chance(random, 15) {
-                effects.push(send);
+            let target = self.target(random, me, input);
+            effects.push(Effect::Send(target, sent));
+            if chance(random, 30) {
+                effects.push(Effect::Send(target, one_of(random, &[sent, LAST_MESSAGE])));
             }
         }
         match input {
@@ -432,6 +437,25 @@ impl Shape {
             ),
         }
     }
+}
+
+/// Lets timer 1 switch between the first two levels, and only the first react to anything else. An
+/// actor then makes progress only if a message or a timeout comes at the right time.
+fn flap(random: &mut Rng, rules: &mut Rules) {
+    let [first, second] = [0, 1].map(|timer| set(random, timer));
+    rules.retain(|(level, _), _| *level != 1);
+    rules.insert((0, Input::Start), vec![first, second]);
+    rules.insert((0, Input::Timer(1)), vec![Effect::Become(1), second]);
+    rules.insert((1, Input::Timer(0)), vec![first]);
+    let mut back = vec![Effect::Become(0), second];
+    let mut cause = Input::Timer(0);
+    if random.bool() {
+        rules.insert((0, cause), vec![first]);
+        back.push(Effect::Send(Target::Itself, 0));
+        cause = Input::Message(0);
+    }
+    rules.insert((1, Input::Timer(1)), back);
+    rules.insert((0, cause), vec![Effect::Become(TOP_LEVEL)]);
 }
 
 fn set(random: &mut Rng, timer: u8) -> Effect {

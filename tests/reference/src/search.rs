@@ -131,7 +131,7 @@ impl<'a> Graph<'a> {
                 let steps = self.runs.steps(self.case, world);
                 steps
                     .iter()
-                    .all(|step| step.duty == Duty::None || step.next == *world)
+                    .all(|step| step.duty == Duty::None || !self.runs.is_progress(world, step))
             }
             _ => false,
         }

@@ -249,6 +249,10 @@ pub fn guarded(task: &Task) -> ModelCheck<Guarded> {
     };
     let mut guard = quorate_checker::Guard::new(options.processes).losses(options.losses);
     guard = guard.crashes(options.crashes);
+    if task.seed.is_multiple_of(5) {
+        // Few models have a violation that needs more equal messages than the default allows.
+        guard = guard.copies(1);
+    }
     if options.is_without_recovery {
         guard = guard.without_recovery();
     }

@@ -138,7 +138,13 @@ impl Row {
         let mut case = (self.case)(random);
         let runs = (self.runs)(random, &mut case);
         let mut properties = Property::random(random, &case);
-        let accepted = self.properties.concat();
+        // The kinds of properties that a check has can select its search. Without goals, no run would stabilise.
+        let mut groups = self.properties.to_vec();
+        if random.bool() {
+            let stabilises = matches!(runs, Runs::Stabilising(_));
+            groups.retain(|group| stabilises && group.contains(&"settles") || random.bool());
+        }
+        let accepted = groups.concat();
         properties.retain(|(name, _)| accepted.contains(name));
         let has_durations =
             matches!(&runs, Runs::Stabilising(it) if it.timers == Timers::HaveDurations);
@@ -293,12 +299,14 @@ impl Comparison<'_> {
     }
 
     fn assert_decisive(&self) {
-        for (is_liveness, Tally { expected, found }) in &self.tallies {
+        for Tally { expected, found } in self.tallies.values() {
             let all = expected[0] + expected[1];
-            let mut is_decisive = found[0] * 2 > expected[0] && found[0] * 10 > all;
-            if self.row.coverage != Coverage::SomeRuns {
-                is_decisive &= found[1] * 2 > expected[1] && found[1] * 10 > all;
-            }
+            let is_frequent = |at: usize| found[at] * 2 > expected[at] && found[at] * 10 > all;
+            let is_decisive = match self.row.coverage {
+                // A sampled run that stays in a cycle refutes nothing.
+                Coverage::SomeRuns => found[0] * 5 > expected[0],
+                _ => is_frequent(0) && is_frequent(1),
+            };
             assert!(is_decisive, "law 4: {:?}", self.tallies);
         }
     }

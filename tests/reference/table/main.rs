@@ -244,7 +244,20 @@ fn quorate_agrees_with_the_reference() {
 #[test]
 fn actors_agrees_with_the_reference() {
     let check = |task: &Task| checked(&declared(actors(task.case.model()), task), task);
-    Row { check, ..FULL }.assert_laws();
+    // With a property of steps, the search is that of `check`. Without one, it interns states.
+    let properties = &[SCOPED, JOINT, ONE_ID, CRASHED, LIVENESS, POSSIBILITY];
+    Row {
+        check,
+        models: 15,
+        ..FULL
+    }
+    .assert_laws();
+    Row {
+        check,
+        properties,
+        ..FULL
+    }
+    .assert_laws();
 }
 
 #[test]

@@ -94,6 +94,16 @@ impl Runs {
         }
     }
 
+    /// Whether a step prevents a deadlock. Only the guard keeps a record of an ignored message.
+    pub(crate) fn is_progress(&self, world: &World, step: &Step) -> bool {
+        let (Self::Asynchronous, Event::Deliver(envelope)) = (self, step.event) else {
+            return step.next != *world;
+        };
+        let mut ignored = world.without(envelope);
+        ignored.arrived.insert(envelope);
+        step.next != ignored
+    }
+
     /// Whether a run that stays near this state forever can violate liveness.
     pub(crate) fn checks_liveness_in(&self, world: &World) -> bool {
         match self {
