@@ -128,10 +128,7 @@ impl<'a> Graph<'a> {
                 self.runs.checks_witnesses_in(world) && condition.holds(&world.view())
             }
             Property::NoDeadlock(is_final) if !is_final.holds(&world.view()) => {
-                let steps = self.runs.steps(self.case, world);
-                steps
-                    .iter()
-                    .all(|step| step.duty == Duty::None || !self.runs.is_progress(world, step))
+                !self.runs.can_progress(self.case, world)
             }
             _ => false,
         }

@@ -90,6 +90,7 @@ pub fn timed_runs(random: &mut Rng, case: &mut Case) -> Runs {
     Runs::Stabilising(Stabilisation {
         postponed: Vec::new(),
         has_only_early_safety: false,
+        has_ordered_links: sometimes(random),
         ..stabilisation(random, case, Timers::FromStart)
     })
 }

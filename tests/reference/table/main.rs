@@ -202,6 +202,57 @@ fn the_check_of_a_plain_model_agrees_with_the_reference() {
     .assert_laws();
 }
 
+/// An `ActorModel` whose states are behind a type of their own.
+struct Wrapper(Model);
+
+impl stateright::Model for Wrapper {
+    type State = PlainState;
+    type Action = ActorModelAction<u8, u8, u8>;
+
+    fn init_states(&self) -> Vec<PlainState> {
+        self.0.init_states().into_iter().map(PlainState).collect()
+    }
+
+    fn actions(&self, state: &PlainState, actions: &mut Vec<Self::Action>) {
+        self.0.actions(&state.0, actions);
+    }
+
+    fn next_state(&self, state: &PlainState, action: Self::Action) -> Option<PlainState> {
+        self.0.next_state(&state.0, action).map(PlainState)
+    }
+
+    fn format_step(&self, state: &PlainState, action: Self::Action) -> Option<String> {
+        self.0.format_step(&state.0, action)
+    }
+}
+
+/// Without `actor_state`, the fairness is not that of actors, so only a pass is compared.
+#[test]
+fn a_wrapper_agrees_with_the_reference() {
+    let check = |task: &Task| {
+        let properties = whole_properties(task, |state: &PlainState| calls::view(&state.0));
+        let check = ModelCheck::new(Wrapper(task.case.model()));
+        let check = properties.into_iter().fold(check, ModelCheck::property);
+        if !task.seed.is_multiple_of(4) {
+            return checked(&check.actor_state(|it| &it.0), task);
+        }
+        let mut verdicts = checked(&check, task);
+        for it in verdicts.iter_mut().filter(|it| LIVENESS.contains(&it.name)) {
+            if it.holds == Some(false) {
+                *it = Verdict::undecided(it.name);
+            }
+        }
+        verdicts
+    };
+    let properties = &[SCOPED, LIVENESS, POSSIBILITY];
+    Row {
+        properties,
+        check,
+        ..FULL
+    }
+    .assert_laws();
+}
+
 #[test]
 fn quorate_agrees_with_the_reference() {
     let check = |task: &Task| {
@@ -432,6 +483,18 @@ fn liveness_with_durations_agrees_with_the_reference() {
 fn the_full_search_with_durations_agrees_with_the_reference() {
     let check = |task: &Task| searched_fully(&phased(task), task);
     Row { check, ..TIMED }.assert_laws();
+}
+
+#[test]
+fn deadlocks_under_partial_synchrony_agree_with_the_reference() {
+    for row in [TURNS, TIMED] {
+        Row {
+            models: 15,
+            properties: &[DEADLOCK, SCOPED, GOALS],
+            ..row
+        }
+        .assert_laws();
+    }
 }
 
 #[test]

@@ -342,7 +342,8 @@ where
     /// `is_within`. Each call adds a bound.
     ///
     /// A bound should disable only timeouts and recoveries. If it disables another step, such as a
-    /// delivery, liveness cannot be checked.
+    /// delivery, liveness cannot be checked. No actor restarts after stabilisation, so no phase has
+    /// a restart that a bound disables.
     pub fn bound(mut self, is_within: impl Fn(&A::State) -> bool + Send + Sync + 'static) -> Self {
         self.model_mut().bounds.push(Arc::new(is_within));
         self
@@ -454,7 +455,8 @@ where
     }
 
     /// Assumes that each link is FIFO, like a TCP connection, from the first timeout after
-    /// stabilisation onwards. The search for an *eventually always* property then explores far
+    /// stabilisation onwards, or always if the model is [timed from its start](Self::timed_from_start).
+    /// The search for an *eventually always* property then explores far
     /// fewer delivery orders. Models with five nodes usually need this assumption. Implies
     /// [`with_durations`](Self::with_durations).
     pub fn ordered_links(mut self) -> Self {

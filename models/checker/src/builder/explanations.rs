@@ -381,7 +381,11 @@ impl Explanation<'_> {
                 }
                 Coverage::AllRuns | Coverage::NoRun => continue,
             };
-            property.reason.extend(is_absent.then(|| scope.to_owned()));
+            let mut scope = scope.to_owned();
+            if self.orders_links() && coverage != Coverage::BeforeStabilisation {
+                scope += ", on ordered links";
+            }
+            property.reason.extend(is_absent.then_some(scope));
             let verdict = self.checked.found.verdict(property.name);
             let run = verdict.and_then(|it| it.counterexample());
             if phases.reading_network.contains(&property.name)

@@ -335,6 +335,8 @@ impl<M: Checkable> ModelCheck<M> {
 
     /// Applies an `ActorModel`'s default fairness to a model that wraps one. `project` extracts the
     /// `ActorModelState` from the wrapper's state, for example `|(actors, _)| actors`.
+    ///
+    /// Without this call, a wrapper's liveness and deadlocks can be refuted, but are otherwise undecided.
     pub fn actor_state<A: Actor + 'static, H: Debug + 'static>(
         mut self,
         project: fn(&M::State) -> &ActorModelState<A, H>,

@@ -39,7 +39,8 @@ where
     /// [give those faults up](Self::assume_no_transient_faults).
     ///
     /// Each actor that a [`Liveness`](crate::Liveness) property tolerates may crash at any moment,
-    /// and then stays down. Worst-case times and deadlines count from the last crash.
+    /// and then stays down. Worst-case times and deadlines count from the last crash. The other liveness
+    /// properties, such as [`leads_to`](ModelCheck::leads_to), cover only the runs without a crash.
     ///
     /// The exhaustive search assumes that messages arrive instantly. To test the effect of message
     /// delays, also [sample](Self::sample) the model.

@@ -135,6 +135,7 @@ impl<M: Checkable> Declaration<M> {
                 () => Kind::Plain,
             },
             has_fair_actors: self.actors.is_some(),
+            needing_actor_state: self.needing_actor_state(),
             default_strength: self.default_strength,
             has_representative: self.representative.is_some(),
             scopes: Scopes::default(),
@@ -162,6 +163,27 @@ impl<M: Checkable> Declaration<M> {
                 })
             }),
         }
+    }
+
+    /// Without a wrapper's `ActorModelState`, the default fairness would demand faults, and a message
+    /// would arrive until it has an effect.
+    pub(super) fn needing_actor_state(&self) -> Vec<&'static str> {
+        if self.actors.is_some() || !has_actor_actions::<M>() {
+            return Vec::new();
+        }
+        let has_default_fairness = self.default_strength.is_some() && self.fairness.is_empty();
+        let needs_it = |it: &&Property<M>| {
+            if it.name == NO_DEADLOCK || it.condition.is_stays_reachable() {
+                !self.assumed.redelivery
+            } else {
+                it.condition.is_liveness() && has_default_fairness
+            }
+        };
+        self.properties
+            .iter()
+            .filter(needs_it)
+            .map(|it| it.name)
+            .collect()
     }
 
     /// Looks for stray messages, if the model has actors.

@@ -54,7 +54,7 @@ fn of_guarded(model: Guarded, declared: &Synchrony, scopes: Scopes) -> Declarati
         ..it.plain()
     });
     new.properties = declared.own.iter().map(lifted).collect();
-    new.fairness = new.model.fairness();
+    new.fairness = new.model.fairness(new.model.each_delivery());
     new.guarded_parts = Some(GuardedParts {
         model: Arc::clone(&new.model),
         disks: declared.assumed_disks(),
@@ -87,7 +87,7 @@ fn quotient(
         .into_iter()
         .map(Quotient::claim)
         .collect();
-    new.fairness = guarded.model.fairness();
+    new.fairness = guarded.model.fairness(guarded.model.each_link());
     let (fairness, properties) = (new.fairness.clone(), new.properties.clone());
     let has_same_steps = move |classes: &Quotient<Guarded>, state: &Representative<_>| {
         classes.agree([state, state.canonical()], &properties)

@@ -7,7 +7,7 @@ use stateright::Model;
 
 use super::{Check, Kind, Task, selected};
 use crate::properties::validate::steps;
-use crate::properties::{Exploration, Parts, Property, Run};
+use crate::properties::{Exploration, NO_DEADLOCK, Parts, Property, Run};
 use crate::search::actors::erased::{Action, State, Synchrony};
 use crate::search::actors::{
     DELIVERIES_END, Declined, Facts, NOT_REPLAYED, PhasedAction, Reduced, confirm, explore_timed,
@@ -153,15 +153,15 @@ impl Method {
             }
             Self::Full => {
                 let mut found = (check.full)(task);
-                let remarks = check_again(check.claimed.parts(), &mut found, settings);
-                for (name, why) in remarks.undecided {
-                    facts.refuse(name, why.to_owned(), false);
-                }
-                facts.ignored = remarks.ignored;
+                task.check_arrivals(&mut found, &mut facts, |_| true);
                 found
             }
             Self::Stateright if settings.engine == Engine::Stateright => return Ok(task.confirm()),
-            Self::Stateright => check_erased(model, &properties, settings),
+            Self::Stateright => {
+                let mut found = check_erased(model, &properties, settings);
+                task.check_arrivals(&mut found, &mut facts, |it| it.name == NO_DEADLOCK);
+                found
+            }
             Self::Walks(walks) if check.actors.is_some() => return task.walk_actors(walks),
             Self::Walks(walks) => {
                 let (found, taken) = walk_erased(model, &properties, walks, settings);
@@ -222,6 +222,25 @@ impl Task<'_> {
         let Reduced { exploration, facts } = search((model, &properties, fairness))?;
         let exploration = self.erased(exploration);
         Ok(Reduced { exploration, facts })
+    }
+
+    /// Checks the selected properties again, without the messages that have already arrived.
+    fn check_arrivals(
+        &self,
+        found: &mut Exploration<ErasedModel>,
+        facts: &mut Facts,
+        is_selected: fn(&Property<ErasedModel>) -> bool,
+    ) {
+        let remarks = check_again(
+            self.check.claimed.parts(),
+            found,
+            is_selected,
+            self.settings,
+        );
+        for (name, why) in remarks.undecided {
+            facts.refuse(name, why.to_owned(), false);
+        }
+        facts.ignored = remarks.ignored;
     }
 
     /// Receives the verdicts of a search that is still running.

@@ -80,6 +80,8 @@ pub struct Check {
     pub kind: Kind,
     /// Whether the default fairness is that of an `ActorModel`.
     pub has_fair_actors: bool,
+    /// The properties that cannot pass, because a wrapper hides the state of its actors.
+    needing_actor_state: Vec<&'static str>,
     pub default_strength: Option<Strength>,
     pub has_representative: bool,
     pub scopes: Scopes,

@@ -20,6 +20,8 @@ const NO_CRASH: &str = "It tolerates crashes that no run has, because the bounda
 const NEVER_DUE: &str = "Its goal is never false after stabilisation.";
 const NOT_TIMED: &str = "Timed runs need the default engine, and a property that cannot read the \
                          network: see `ModelCheck::invariant`. `sample` accepts any invariant.";
+pub(super) const HIDES_ACTORS: &str = "It may hold only because an actor crashes, or because a message arrives \
+    again. The model wraps an `ActorModel`, so call `ModelCheck::actor_state`.";
 
 /// The result of a check.
 pub struct Checked {
@@ -46,6 +48,9 @@ pub(super) fn conclude(task: &Task<'_>, method: Method, result: Reduced<ErasedMo
     checked.omit_deliveries_end();
     checked.apply_coverage(task);
     checked.apply_omitted_faults(task);
+    for name in withdraw_hidden(&mut checked.found, &task.check.needing_actor_state) {
+        checked.facts.refuse(name, HIDES_ACTORS.to_owned(), false);
+    }
     if let Some(why) = (task.check.guarded.as_ref()).and_then(|it| it.model.exceeded_cap()) {
         checked.withdraw_passes(&why);
     }
@@ -85,7 +90,22 @@ pub(super) fn note_initial_goal(property: &str) {
     ));
 }
 
-fn leave_undecided(verdict: &mut Verdict<ErasedModel>) {
+/// Withdraws each pass among the properties that need a wrapper's actors, and returns their names.
+pub(super) fn withdraw_hidden<M: Model>(
+    found: &mut Exploration<M>,
+    names: &[&str],
+) -> Vec<&'static str> {
+    let mut withdrawn = Vec::new();
+    for it in &mut found.verdicts {
+        if it.answer == Answer::Holds && names.contains(&it.property.name) {
+            leave_undecided(it);
+            withdrawn.push(it.property.name);
+        }
+    }
+    withdrawn
+}
+
+fn leave_undecided<M: Model>(verdict: &mut Verdict<M>) {
     (verdict.answer, verdict.is_vacuous) = (Answer::Undecided, false);
 }
 

@@ -57,6 +57,35 @@ pub(super) fn steps(case: &Case, world: &World) -> Vec<Step> {
     steps
 }
 
+/// Whether steps that must happen can change more than which messages have arrived.
+pub(super) fn can_progress(case: &Case, world: &World) -> bool {
+    let visible = |world: &World| {
+        let mut visible = world.clone();
+        visible.owed.extend(std::mem::take(&mut visible.arrived));
+        visible.sort_messages();
+        visible
+    };
+    let mut first = world.clone();
+    tidy(case, &mut first);
+    let mut reached = vec![first];
+    let mut at = 0;
+    while let Some(current) = reached.get(at).cloned() {
+        for mut step in steps(case, &current) {
+            step.next.sort_messages();
+            tidy(case, &mut step.next);
+            if step.duty == Duty::None || reached.contains(&step.next) {
+                continue;
+            }
+            if visible(&step.next) != visible(&current) {
+                return true;
+            }
+            reached.push(step.next);
+        }
+        at += 1;
+    }
+    false
+}
+
 pub(super) fn tidy(case: &Case, world: &mut World) {
     world.clocks().for_each(|clock| *clock = Clock::default());
     merge_copies(case, world);

@@ -103,8 +103,7 @@ impl Guard {
             if duplicates(case, world) {
                 rest.arrived.insert(envelope);
             }
-            let link = Class::Link(envelope.src.into(), envelope.dst.into());
-            deliver(&rest, envelope, Duty::Weak(link));
+            deliver(&rest, envelope, Duty::Weak(Class::Message(envelope)));
         }
         for &envelope in &world.arrived {
             deliver(world, envelope, Duty::None);

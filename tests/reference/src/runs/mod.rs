@@ -94,14 +94,18 @@ impl Runs {
         }
     }
 
-    /// Whether a step prevents a deadlock. Only the guard keeps a record of an ignored message.
-    pub(crate) fn is_progress(&self, world: &World, step: &Step) -> bool {
-        let (Self::Asynchronous, Event::Deliver(envelope)) = (self, step.event) else {
-            return step.next != *world;
-        };
-        let mut ignored = world.without(envelope);
-        ignored.arrived.insert(envelope);
-        step.next != ignored
+    /// Whether the state is no deadlock.
+    pub(crate) fn can_progress(&self, case: &Case, world: &World) -> bool {
+        match self {
+            Self::Guarded(_) => {
+                let steps = self.steps(case, world);
+                steps
+                    .iter()
+                    .any(|it| it.duty != Duty::None && it.next != *world)
+            }
+            Self::Stabilising(it) if world.is_stable => it.can_progress(case, world),
+            _ => asynchronous::can_progress(case, world),
+        }
     }
 
     /// Whether a run that stays near this state forever can violate liveness.

@@ -39,7 +39,7 @@ pub struct Stabilisation {
     pub tolerated: Vec<usize>,
     /// The interval of a client in milliseconds, and its requests.
     pub client: Option<(u8, Vec<Envelope<u8>>)>,
-    /// Whether links are queues from the first timeout on.
+    /// Whether links are queues from the first timeout on, or from the start if timers are too.
     pub has_ordered_links: bool,
     /// Timer 0 is not due while another running actor has this level.
     pub held_back_by: Option<u8>,
@@ -53,6 +53,7 @@ impl Stabilisation {
     pub(super) fn begin(&self, case: &Case, world: &mut World) {
         if self.timers == Timers::FromStart {
             self.stabilise(case, world);
+            world.is_fifo |= self.has_ordered_links;
         }
     }
 
@@ -130,6 +131,22 @@ impl Stabilisation {
             steps.push(Step::new(Event::Stabilise, Duty::None, next));
         }
         steps
+    }
+
+    /// Whether a stable state has a message, a choice, or a due timer with an effect. A client does not count.
+    pub(super) fn can_progress(&self, case: &Case, world: &World) -> bool {
+        let without_clocks = |mut world: World| {
+            world.clocks().for_each(|clock| *clock = Clock::default());
+            world
+        };
+        let has_effect = |&(owner, timer): &(usize, u8)| {
+            let next = world.after(case, Event::Timeout(owner, timer));
+            self.is_due_in(world, owner, timer)
+                && without_clocks(next) != without_clocks(world.clone())
+        };
+        !world.owed.is_empty()
+            || !world.choices().is_empty()
+            || world.timers().iter().any(has_effect)
     }
 
     /// Whether `due` lets a timer fire. `others` has the levels of the other running actors.

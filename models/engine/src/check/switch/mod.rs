@@ -8,7 +8,7 @@ use std::time::Duration;
 use stateright::{Expectation, HasDiscoveries, Model};
 
 use super::declaration::Declaration;
-use super::verdicts::{note_initial_goal, note_strays};
+use super::verdicts::{HIDES_ACTORS, note_initial_goal, note_strays, withdraw_hidden};
 use crate::properties::{Checkable, Condition, Exploration, Fairness, Progress, Property};
 use crate::search::Settings;
 use crate::search::arrivals::{IGNORED_ADVICE, check_again};
@@ -235,11 +235,14 @@ impl<M: Checkable> QuorateBuilder<M> {
     /// Withdraws each pass of a liveness property that needs a message to arrive again.
     fn without_redelivery(
         &self,
-        exploration: Exploration<M>,
+        mut exploration: Exploration<M>,
         fairness: &[Fairness<M>],
         settings: &Settings<'_>,
     ) -> Found<M> {
         let (model, mut reasons) = (self.declaration.erased_model(), Vec::new());
+        for name in withdraw_hidden(&mut exploration, &self.declaration.needing_actor_state()) {
+            reasons.push((name, HIDES_ACTORS.to_owned()));
+        }
         if model.unordered_network().is_none() {
             return Found {
                 exploration,
@@ -248,7 +251,7 @@ impl<M: Checkable> QuorateBuilder<M> {
         }
         let fairness = Vec::from_iter(fairness.iter().map(erased_fairness));
         let mut erased = erased_exploration(exploration);
-        let remarks = check_again((&model, &[], &fairness), &mut erased, settings);
+        let remarks = check_again((&model, &[], &fairness), &mut erased, |_| true, settings);
         for (property, why) in remarks.undecided {
             reasons.push((property, why.to_owned()));
         }

@@ -79,6 +79,7 @@ fn is_eventually(property: &Property<ErasedModel>) -> bool {
 pub fn check_again(
     (model, _, fairness): Parts<'_, ErasedModel>,
     found: &mut Exploration<ErasedModel>,
+    is_selected: fn(&Property<ErasedModel>) -> bool,
     settings: &Settings<'_>,
 ) -> Remarks {
     let mut remarks = Remarks::default();
@@ -90,7 +91,7 @@ pub fn check_again(
     let (mut open, mut reachable) = (Vec::new(), Vec::new());
     for verdict in &found.verdicts {
         let (property, condition) = (&verdict.property, &verdict.property.condition);
-        if verdict.answer == Answer::Fails {
+        if verdict.answer == Answer::Fails || !is_selected(property) {
             continue;
         }
         if condition.is_stays_reachable() {

@@ -196,13 +196,27 @@ impl Tracking {
         steps
     }
 
-    /// Whether some step that is neither a fault nor optional has an effect.
+    /// Whether steps that are neither faults nor optional can change the model's state. A step that
+    /// only sends a message again does not, but that message may.
     fn can_progress(&self, state: &Tracked) -> bool {
-        self.steps_of(state).iter().any(|step| {
-            let edge = self.edge(step);
-            let has_effect = || !edge.is_idle || self.arrivals_after(step) != *step.arrived;
-            !step.is_optional && !edge.is_fault && has_effect()
-        })
+        let (mut open, mut seen) = (vec![state.clone()], Vec::new());
+        while let Some(state) = open.pop() {
+            for step in self.steps_of(&state) {
+                let edge = self.edge(&step);
+                if step.is_optional || edge.is_fault {
+                    continue;
+                }
+                if !edge.is_idle {
+                    return true;
+                }
+                let next = self.tracked_state(state.node, self.arrivals_after(&step));
+                if !seen.contains(&next) {
+                    seen.push(next.clone());
+                    open.push(next);
+                }
+            }
+        }
+        false
     }
 
     pub fn fairness(&self) -> Vec<Fairness<Self>> {

@@ -17,7 +17,7 @@ use crate::search::growth::Growth;
 use crate::search::liveness::Lasso;
 use crate::search::visited::Number;
 
-const NOT_DETERMINISTIC: &str = "a visited state cannot be reached again: the model is not deterministic, or equal states have different transitions";
+const NOT_DETERMINISTIC: &str = "a visited state cannot be reached again: the model is not deterministic, equal states have different transitions, or `trust_hash` has merged unequal states";
 
 /// How many times a step is repeated to detect nondeterminism. This affects only whether the error
 /// names the step.

@@ -12,20 +12,42 @@ use crate::search::distinct::Distinct;
 use crate::search::fingerprint::fingerprint;
 
 impl Guarded {
-    /// The fairness of the guard's actions, for a model `M` that has the same actions. Faults,
-    /// duplicates and the requests that clients may repeat never have to happen.
-    pub(crate) fn fairness<M: Model<Action = GuardedAction>>(&self) -> Vec<Fairness<M>> {
-        use ActorModelAction::{Deliver, Recover, SelectRandom, Timeout};
-        use GuardedAction::Actors;
-        let actors = self.model.actors.len();
-        let first_requester = self.first_requester();
-        let timers = Distinct::new(Bits64);
-        let deliveries = Fairness::weak("delivery on each link", move |_, action| match action {
-            Actors(Deliver { src, dst, .. }) if usize::from(*src) < first_requester => {
+    /// Each message of a process arrives, unless it is a duplicate.
+    pub(crate) fn each_delivery(&self) -> Fairness<Self> {
+        let (first_requester, deliveries) = (self.first_requester(), Distinct::new(Bits64));
+        Fairness::weak("delivery of each message", move |_, action| match action {
+            GuardedAction::Actors(delivery @ ActorModelAction::Deliver { src, .. })
+                if usize::from(*src) < first_requester =>
+            {
+                let identity = deliveries.identify(delivery, fingerprint(delivery, Bits64));
+                Some((identity.fingerprint >> 64) as u64)
+            }
+            _ => None,
+        })
+    }
+
+    /// A weaker assumption than [`Self::each_delivery`], for a quotient, which may rename messages.
+    pub(crate) fn each_link<M: Model<Action = GuardedAction>>(&self) -> Fairness<M> {
+        let (first_requester, actors) = (self.first_requester(), self.model.actors.len());
+        Fairness::weak("delivery on each link", move |_, action| match action {
+            GuardedAction::Actors(ActorModelAction::Deliver { src, dst, .. })
+                if usize::from(*src) < first_requester =>
+            {
                 Some((usize::from(*src) * actors + usize::from(*dst)) as u64)
             }
             _ => None,
-        });
+        })
+    }
+
+    /// The fairness of the guard's actions, for a model `M` that has the same actions. Faults,
+    /// duplicates and the requests that clients may repeat never have to happen.
+    pub(crate) fn fairness<M: Model<Action = GuardedAction>>(
+        &self,
+        deliveries: Fairness<M>,
+    ) -> Vec<Fairness<M>> {
+        use ActorModelAction::{Recover, SelectRandom, Timeout};
+        use GuardedAction::Actors;
+        let timers = Distinct::new(Bits64);
         let choices = Fairness::weak(
             "each sync or random choice",
             move |_, action| match action {
@@ -89,8 +111,12 @@ impl Guarded {
             (1, _) => "one message of a running sender can be lost".to_owned(),
             (most, _) => format!("at most {most} messages of running senders are lost"),
         });
-        if faults.partition != Partition::Never {
-            lines.push("a partition never heals".to_owned());
+        match faults.partition {
+            Partition::Never => {}
+            Partition::AtAnyTime => lines.push("a partition never heals".to_owned()),
+            Partition::FromStart(_) => {
+                lines.push("one fixed partition exists from the start, and never heals".to_owned())
+            }
         }
         if faults.merges_equal_messages {
             lines.push("equal messages in flight count as one".to_owned());

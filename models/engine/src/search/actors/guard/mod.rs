@@ -111,19 +111,30 @@ impl<A: Actor> Guard<A> {
         self
     }
 
-    /// Lets the processes split into any two groups, at any moment and permanently.
-    pub fn partition(mut self) -> Self {
-        self.faults.partition = Partition::AtAnyTime;
-        self
+    /// Lets the processes split into any two groups, at any moment and permanently. Panics if the
+    /// guard already has a partition.
+    #[track_caller]
+    pub fn partition(self) -> Self {
+        self.with_partition(Partition::AtAnyTime)
     }
 
     /// Separates these processes from the others, from the start and permanently. Panics if one of
-    /// them is a client.
-    pub fn partitioned(mut self, group: impl IntoIterator<Item = impl Into<Id>>) -> Self {
+    /// them is a client, or if the guard already has a partition.
+    #[track_caller]
+    pub fn partitioned(self, group: impl IntoIterator<Item = impl Into<Id>>) -> Self {
         let group = group.into_iter().map(Into::into).collect_vec();
         let are_processes = group.iter().all(|id| *id < self.faults.processes.into());
         assert!(are_processes, "{group:?} are not all processes");
-        self.faults.partition = Partition::FromStart(group);
+        self.with_partition(Partition::FromStart(group))
+    }
+
+    #[track_caller]
+    fn with_partition(mut self, partition: Partition) -> Self {
+        assert!(
+            self.faults.partition == Partition::Never,
+            "a guard has only one partition, so call `partition` or `partitioned` only once"
+        );
+        self.faults.partition = partition;
         self
     }
 

@@ -10,7 +10,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use derive_where::derive_where;
-use stateright::actor::{ActorModel, ActorModelAction};
+use stateright::Model;
+use stateright::actor::{ActorModel, ActorModelAction, Id};
 
 use super::{Durations, Liveness, PartialSynchrony, PhasedAction, State, is_quiescent, running};
 use crate::properties::{Claimed, Condition, Fairness, NO_DEADLOCK, OnState, Predicate, Property};
@@ -279,17 +280,38 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
             if state.is_stable && !model.throughout.contains(&NO_DEADLOCK) {
                 return true;
             }
+            if (final_states.as_ref()).is_some_and(|it| it(&model.model, &state.actors)) {
+                return true;
+            }
+            if state.is_stable {
+                return model.can_progress_when_stable(state);
+            }
             if !holds(&model.model, &state.actors) {
                 return false;
             }
-            let is_final =
-                (final_states.as_ref()).is_some_and(|it| it(&model.model, &state.actors));
-            if is_final || !state.has_duplicates() {
+            if !state.has_duplicates() {
                 return true;
             }
             let mut without_duplicates = state.clone();
             Self::omit_duplicates(&mut without_duplicates);
             holds(&model.model, &without_duplicates.actors)
+        })
+    }
+
+    /// After stabilisation, no actor restarts, and a timer that is not due has no effect.
+    fn can_progress_when_stable(&self, state: &State<A, H>) -> bool {
+        if !is_quiescent(&state.actors) {
+            return true;
+        }
+        let running = running(state);
+        let has_effect = |id: Id, timer: &A::Timer| {
+            let timeout = ActorModelAction::Timeout(id, timer.clone());
+            let next = self.model.next_state(&state.actors, timeout);
+            next.is_some_and(|next| next != state.actors) && self.is_due(&running, id, timer)
+        };
+        running.iter().any(|&(id, _)| {
+            let mut timers = state.actors.timers_set[usize::from(id)].iter();
+            timers.any(|timer| has_effect(id, timer))
         })
     }
 

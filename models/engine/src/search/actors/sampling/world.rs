@@ -443,6 +443,10 @@ impl<'a> World<'a> {
     }
 
     pub fn crash(&mut self, actors: &[Id]) {
+        // A walk that is cut short may end between a crash and its restart.
+        if self.is_cut_short {
+            return;
+        }
         for id in actors {
             // The crash may end the client's batch, or stop the client.
             self.events.retain(|it| it.1 != Event::Client);
