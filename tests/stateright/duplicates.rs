@@ -162,3 +162,24 @@ fn some_walk_delivers_twelve_copies_of_a_message() {
         );
     }
 }
+
+#[test]
+fn a_sample_reports_a_violation_that_lies_between_a_crash_and_its_restart() {
+    let actor = script(&[
+        (ANY, Start, &[SetFor(0, 1, 2)]),
+        (ANY, Timer(0), &[Become(1)]),
+    ]);
+    let model = lossless([actor]).max_crashes(1);
+    let check = actors(model.property(Expectation::Always, "up", |_, it| !it.crashed[0]))
+        .partial_synchrony()
+        .liveness(Liveness::eventually_always(GOAL, |_| true).tolerating(1, [0]));
+    for seed in 0..20 {
+        let mut settings = settings([1, 1], &[Beginning::Faults]);
+        (settings.seed, settings.runs) = (seed * 100, 50);
+        let report = check.sample(&settings).unwrap();
+        assert_eq!(
+            (report.outcome(), report.panic),
+            (Outcome::NotAsExpected, None)
+        );
+    }
+}

@@ -6,7 +6,7 @@ use std::hash::Hash;
 
 use quorate_checker::quotient::Quotient;
 use quorate_checker::report::{Outcome, Report};
-use quorate_checker::{CheckableActor, ModelCheck, Settings, actors, explore};
+use quorate_checker::{CheckableActor, Condition, ModelCheck, Quorate, Settings, actors, explore};
 use quorate_test_support::{Text, with_captured_output};
 use stateright::Expectation::{Always, Eventually, Sometimes};
 use stateright::actor::{Actor, ActorModel, ActorModelState, Id, LossyNetwork, Out, model_timeout};
@@ -304,6 +304,27 @@ fn a_wrapper_gets_the_fairness_of_actors_from_the_method_that_its_violation_name
     let assumed = "Fairness assumed: the next-state relation (weak).";
     message.assert_contains_all(&[assumed, "`ModelCheck::actor_state`"]);
     check.actor_state(|(actors, _)| actors).assert_properties();
+}
+
+#[test]
+fn a_wrapper_does_not_pass_liveness_or_deadlocks_without_the_state_of_its_actors() {
+    let model = || Wrapper(upload(DUPLICATING, true));
+    let is_done = |_: &Wrapper, it: &<Wrapper as Model>::State| is_acked(&it.0);
+    let goal = || quorate_checker::Property::holds("acked", Condition::stays_reachable(is_done));
+    let check = ModelCheck::new(model())
+        .property(goal())
+        .deadlock_free(is_done);
+    let report = check.check();
+    for verdict in &report.properties {
+        assert_eq!(verdict.holds, None);
+        verdict
+            .reason
+            .concat()
+            .assert_contains("`ModelCheck::actor_state`");
+    }
+    assert_eq!(report.properties.len(), 2);
+    let checker = model().quorate().property(goal()).spawn_bfs().join();
+    panic_of(|| checker.assert_properties()).assert_contains("`ModelCheck::actor_state`");
 }
 
 #[test]

@@ -274,3 +274,21 @@ fn a_check_for_deadlocks_after_the_guard_is_refused() {
         .guarded(Guard::new(2))
         .deadlock_free(|_, _| false);
 }
+
+#[test]
+fn an_endless_exchange_does_not_starve_another_message_on_its_link() {
+    let actor = script(&[
+        (0, Start, &[Send(0, 0), Send(0, 1)]),
+        (0, Message(0), &[Become(2), Send(0, 0)]),
+        (2, Message(0), &[Become(0), Send(0, 0)]),
+        (ANY, Message(1), &[Become(1)]),
+    ]);
+    let check = eventually(reliable([actor]), 1);
+    assert_eq!(verdict(check.guarded(Guard::new(1))).holds, Some(true));
+}
+
+#[test]
+#[should_panic(expected = "a guard has only one partition")]
+fn a_second_partition_is_refused_because_it_would_replace_the_first() {
+    let _ = Guard::<Scripted>::new(3).partition().partitioned([0]);
+}

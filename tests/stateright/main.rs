@@ -12,6 +12,7 @@ mod builder;
 mod command_line;
 mod confirmation;
 mod confirmed_liveness;
+mod deadlocks;
 mod deaf;
 mod declarations;
 mod duplicates;

@@ -329,6 +329,7 @@ pub fn wait(time: Duration) -> Wait {
 }
 
 /// Reads the steps of a run from their sentences, such as "at 2 ms, actor 1 receives 0 from actor 0".
+/// A model with types of its own has the `Debug` text of its actions instead.
 pub fn events(run: &RunReport) -> Vec<Event> {
     let mut events = Vec::new();
     for step in &run.steps {
@@ -343,17 +344,22 @@ pub fn events(run: &RunReport) -> Vec<Event> {
             dst: usize::from(dst).into(),
             msg,
         };
+        let has = |words: [&str; 2]| words.iter().any(|it| text.contains(it));
         events.push(match numbers[..] {
             _ if text.contains("all messages in flight are lost") => Event::DropAll,
             _ if text.contains("stabilises") || text.starts_with("time passes") => continue,
             _ if text.contains("stops duplicating") => continue,
             _ if text.contains("partitions") => Event::Partition,
             [dst, msg, src] if text.contains("receives") => Event::Deliver(envelope(src, dst, msg)),
+            [src, dst, msg] if text.contains("Deliver") => Event::Deliver(envelope(src, dst, msg)),
+            [src, dst, msg] if text.contains("Drop") => Event::Drop(envelope(src, dst, msg)),
             [msg, src, dst] if text.contains("loses") => Event::Drop(envelope(src, dst, msg)),
-            [actor, timer] if text.ends_with("fires") => Event::Timeout(actor.into(), timer),
-            [actor, option] if text.contains("chooses") => Event::Choose(actor.into(), option),
-            [actor] if text.ends_with("crashes") => Event::Crash(actor.into()),
-            [actor] if text.ends_with("recovers") => Event::Recover(actor.into()),
+            [actor, timer] if has(["fires", "Timeout"]) => Event::Timeout(actor.into(), timer),
+            [actor, option] if has(["chooses", "SelectRandom"]) => {
+                Event::Choose(actor.into(), option)
+            }
+            [actor] if has(["crashes", "Crash"]) => Event::Crash(actor.into()),
+            [actor] if has(["recovers", "Recover"]) => Event::Recover(actor.into()),
             _ => panic!("an unknown step: {text}"),
         });
     }

@@ -135,23 +135,8 @@ struct Plain(Model);
 #[derive(Clone, Debug, Hash, PartialEq)]
 struct PlainState(Actors);
 
-#[derive(Clone, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 struct PlainAction(ActorModelAction<u8, u8, u8>);
-
-impl std::fmt::Debug for PlainAction {
-    /// The sentence that reports have for an `ActorModel`.
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match event(&self.0) {
-            Event::Deliver(it) => write!(f, "{:?} receives {} from {:?}", it.dst, it.msg, it.src),
-            Event::Drop(it) => write!(f, "loses {} from {:?} to {:?}", it.msg, it.src, it.dst),
-            Event::Timeout(actor, timer) => write!(f, "{actor}'s timer {timer} fires"),
-            Event::Choose(actor, option) => write!(f, "{actor} chooses {option}"),
-            Event::Crash(actor) => write!(f, "{actor} crashes"),
-            Event::Recover(actor) => write!(f, "{actor} recovers"),
-            other => write!(f, "{other:?}"),
-        }
-    }
-}
 
 impl stateright::Model for Plain {
     type State = PlainState;
