@@ -691,7 +691,7 @@ mod tests {
         };
         let comes_to = |goal| {
             let condition = Condition::sometimes(move |_: &Numbers, number| *number == goal);
-            Property::holds("reached", condition)
+            Property::holds(format!("reached {goal}").leak(), condition)
         };
         let properties: Vec<_> = (0..1009).step_by(10).map(comes_to).collect();
         let walks = Walks {
