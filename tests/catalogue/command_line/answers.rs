@@ -154,7 +154,7 @@ fn every_expected_violation_of_an_instance_has_a_reason() {
 #[test]
 fn a_counterexample_ends_with_the_parts_that_its_property_reads() {
     let told = report("check 3pc --instance partition", 0);
-    told.assert_contains("In this run, coordinator commits t1.1, and participant 2 aborts t1.1.");
+    told.assert_contains("In this run, coordinator commits t1.1, and participant 1 aborts t1.1.");
 }
 
 #[test]

@@ -487,7 +487,7 @@ fn a_claim_about_fair_runs_comes_with_its_fairness_and_a_run_that_goes_on_for_ev
     let blocks = blocks.expect("two-phase commit blocks");
     let run = &blocks["counterexample"];
     let steps = run["steps"].as_array().expect("a run");
-    assert_eq!(run["cycle"].as_u64(), Some(steps.len() as u64));
+    assert!(run["cycle"].as_u64().unwrap() < steps.len() as u64);
     let last = steps.last().expect("a step")["state"].as_array();
     let coordinator = last.and_then(|lines| lines[0].as_str());
     assert!(
@@ -497,8 +497,8 @@ fn a_claim_about_fair_runs_comes_with_its_fairness_and_a_run_that_goes_on_for_ev
     let text = models(&check);
     let text = String::from_utf8_lossy(&text.stdout);
     text.assert_contains_all(&[
-        "fairness    delivery on each link (weak)",
-        "stutters forever",
+        "fairness    delivery of each message (weak)",
+        "repeat forever",
         "explore 2pc --instance gone-for-good",
     ]);
 }

@@ -75,7 +75,7 @@ fn a_cycle_whose_states_repeat_exactly_is_a_loop() {
 
 #[test]
 fn a_run_that_stutters_loops_in_its_last_state() {
-    let (trace, said) = export("2pc --instance gone-for-good");
+    let (trace, said) = export("sketches --instance 2pc-lossy");
     assert_eq!(trace["loop"], trace["states"].as_array().unwrap().len() - 1);
     assert_eq!(trace["#meta"]["cycle"], "stuttering");
     assert!(!said.contains("note"), "{said}");

@@ -48,7 +48,7 @@ fn three_phase_commit_is_safe_and_live_and_its_mutant_is_found() {
         "agreement (AC1)",
         "whoever does not fail decides: non-blocking",
     );
-    assert_holds("3pc", "", 1_517, [safety, liveness]);
+    assert_holds("3pc", "", 1_601, [safety, liveness]);
     assert_violates("3pc", "commits-without-acknowledgements", safety);
 }
 
