@@ -119,6 +119,7 @@ fn parameters(instance: &Instance) -> Parameters {
             "accurate" => Timers::Accurate,
             _ => Timers::Asynchronous,
         },
+        merges_equal_messages: true,
     };
     instance.assert_valid(parameters.validate());
     parameters

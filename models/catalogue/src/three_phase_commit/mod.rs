@@ -155,7 +155,7 @@ fn guard(size: &Parameters, protocol: &ThreePhaseCommit) -> Guard<Node<ThreePhas
         .crashes(size.crashes.into())
         .losses(size.losses.into());
     // Retransmissions pile up at a process that is down until it recovers.
-    if size.restarts() {
+    if size.restarts() || size.merges_equal_messages {
         guard = guard.merge_equal_messages();
     }
     if !size.recovery {

@@ -64,6 +64,10 @@ pub struct Parameters {
     /// When timers fire
     #[arg(long, value_enum)]
     pub timers: Timers,
+    /// Count equal messages as one even without restarts, as the TLA+ specification does
+    #[arg(skip)]
+    #[serde(skip)]
+    pub merges_equal_messages: bool,
 }
 
 impl Default for Parameters {
@@ -82,6 +86,7 @@ impl Default for Parameters {
             duplicates: false,
             partition: false,
             timers: Timers::Accurate,
+            merges_equal_messages: false,
         }
     }
 }
