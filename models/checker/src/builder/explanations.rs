@@ -381,11 +381,13 @@ impl Explanation<'_> {
                 }
                 Coverage::AllRuns | Coverage::NoRun => continue,
             };
-            let mut scope = scope.to_owned();
-            if self.orders_links() && coverage != Coverage::BeforeStabilisation {
-                scope += ", on ordered links";
+            if is_absent {
+                let mut scope = scope.to_owned();
+                if self.orders_links() && coverage != Coverage::BeforeStabilisation {
+                    scope += ", on ordered links";
+                }
+                property.reason.push(scope);
             }
-            property.reason.extend(is_absent.then_some(scope));
             let verdict = self.checked.found.verdict(property.name);
             let run = verdict.and_then(|it| it.counterexample());
             if phases.reading_network.contains(&property.name)

@@ -199,7 +199,8 @@ impl Tracking {
     /// Whether steps that are neither faults nor optional can change the model's state. A step that
     /// only sends a message again does not, but that message may.
     fn can_progress(&self, state: &Tracked) -> bool {
-        let (mut open, mut seen) = (vec![state.clone()], Vec::new());
+        let mut open = vec![state.clone()];
+        let mut seen = Vec::new();
         while let Some(state) = open.pop() {
             for step in self.steps_of(&state) {
                 let edge = self.edge(&step);

@@ -14,7 +14,8 @@ use crate::search::fingerprint::fingerprint;
 impl Guarded {
     /// Each message of a process arrives, unless it is a duplicate.
     pub(crate) fn each_delivery(&self) -> Fairness<Self> {
-        let (first_requester, deliveries) = (self.first_requester(), Distinct::new(Bits64));
+        let first_requester = self.first_requester();
+        let deliveries = Distinct::new(Bits64);
         Fairness::weak("delivery of each message", move |_, action| match action {
             GuardedAction::Actors(delivery @ ActorModelAction::Deliver { src, .. })
                 if usize::from(*src) < first_requester =>
@@ -28,7 +29,8 @@ impl Guarded {
 
     /// A weaker assumption than [`Self::each_delivery`], for a quotient, which may rename messages.
     pub(crate) fn each_link<M: Model<Action = GuardedAction>>(&self) -> Fairness<M> {
-        let (first_requester, actors) = (self.first_requester(), self.model.actors.len());
+        let first_requester = self.first_requester();
+        let actors = self.model.actors.len();
         Fairness::weak("delivery on each link", move |_, action| match action {
             GuardedAction::Actors(ActorModelAction::Deliver { src, dst, .. })
                 if usize::from(*src) < first_requester =>
