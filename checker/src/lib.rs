@@ -167,10 +167,10 @@ pub mod entry {
         entry::{Example, SEARCH_HEADING, Sizes, find},
         selection::{Flags, Selection},
     };
-    pub use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
+    pub use crate::reports::summaries::{InstanceSummary, MutantSummary, UsageError};
 }
 
 /// Compiles and runs the example of the manual.
 #[cfg(doctest)]
-#[doc = include_str!("../../../docs/your-own/own-models.md")]
+#[doc = include_str!("../../docs/your-own/own-models.md")]
 struct Manual;

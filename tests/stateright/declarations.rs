@@ -31,7 +31,7 @@ fn read(file: &str) -> &'static str {
 }
 
 fn table() -> BTreeMap<&'static str, String> {
-    let rows = read("models/checker/src/builder/declarations.md").lines();
+    let rows = read("checker/src/builder/declarations.md").lines();
     let rows = rows.filter_map(|it| it.strip_prefix("| `")?.split_once("` |"));
     let of_row = |(names, cells): (&'static str, &'static str)| {
         names

@@ -30,7 +30,7 @@ use crate::scripted::Do::*;
 use crate::scripted::On::*;
 use crate::scripted::{ANY, Scripts, addressed, lossy, script};
 
-#[path = "../../models/checker/build.rs"]
+#[path = "../../checker/build.rs"]
 mod build_script;
 
 const WALKS: Walks = Walks {

@@ -80,7 +80,7 @@ fn upward_imports(package: &str, layers: &[&str]) -> Vec<String> {
         let file = folder.with_extension("rs");
         let module = if folder.is_dir() { folder } else { file };
         // The checker's root imports the engine's layers.
-        let below = if package == "models/checker" {
+        let below = if package == "checker" {
             &ENGINE[..2]
         } else {
             &[]
@@ -93,8 +93,8 @@ fn upward_imports(package: &str, layers: &[&str]) -> Vec<String> {
 
 #[test]
 fn each_layer_imports_only_from_the_layers_below_it() {
-    assert_eq!(upward_imports("models/checker", &CHECKER), [""; 0]);
-    assert_eq!(upward_imports("models/engine", &ENGINE), [""; 0]);
+    assert_eq!(upward_imports("checker", &CHECKER), [""; 0]);
+    assert_eq!(upward_imports("checker/engine", &ENGINE), [""; 0]);
     assert_eq!(upward_imports("node", &NODE), [""; 0]);
 }
 
@@ -102,7 +102,7 @@ fn each_layer_imports_only_from_the_layers_below_it() {
 fn with_two_layers_swapped_their_imports_are_reported() {
     let mut layers = ENGINE;
     layers.swap(0, 1);
-    let imports = upward_imports("models/engine", &layers);
+    let imports = upward_imports("checker/engine", &layers);
     assert!(!imports.is_empty());
     assert!(
         imports.iter().all(|it| it.contains("crate::properties")),
@@ -233,7 +233,7 @@ fn the_shared_presentation_imports_no_model() {
 #[test]
 fn the_model_of_actors_does_not_import_its_erasure() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-    let files = sources(&root.join("models/engine/src"), "");
+    let files = sources(&root.join("checker/engine/src"), "");
     let imports = imports::between(&files);
     let count = |from: &str, to: &str| {
         let own = imports.iter().filter(|it| it.0.contains(from));

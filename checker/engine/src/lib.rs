@@ -52,7 +52,7 @@ pub mod properties;
 #[doc(hidden)]
 #[allow(missing_debug_implementations)]
 pub mod search;
-mod tell;
+mod stderr;
 
 pub use stateright;
 

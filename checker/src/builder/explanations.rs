@@ -8,7 +8,7 @@ use stateright::Model;
 
 use super::choices::Choices;
 use super::views::Describer;
-use super::{opinions, settling};
+use super::{confirmation, worst_cases};
 use crate::families::request::{Request, run};
 use crate::properties::{DETERMINISTIC, End, NO_DEADLOCK, Run, SYMMETRIC, Strength};
 use crate::reports::actors::{self, ActorView};
@@ -88,7 +88,7 @@ impl Explanation<'_> {
         self.explain(report, why_undecided);
         self.explain_liveness(report);
         self.explain_reductions(report);
-        opinions::add_to(report, &self.checked.facts);
+        confirmation::add_to(report, &self.checked.facts);
         for it in &mut report.properties {
             if let Some((_, why)) = self.checked.reasons.iter().find(|own| own.0 == it.name) {
                 it.reason = vec![(*why).to_owned()];
@@ -438,14 +438,14 @@ impl Explanation<'_> {
                 property.reason.push(NOT_CONFIRMED.to_owned());
             }
             if let Some((run, deadline)) = facts.late.iter().find(|it| it.0.name == property.name) {
-                property.reason = vec![settling::late(run, *deadline, is_timed)];
+                property.reason = vec![worst_cases::late(run, *deadline, is_timed)];
             }
             let Some(settled) = (facts.settled.iter()).find(|it| it.measured.name == property.name)
             else {
                 continue;
             };
             let view = (self.view)().expect("only actors stabilise");
-            property.reason.push(settling::reason(
+            property.reason.push(worst_cases::reason(
                 settled,
                 view.names(),
                 self.orders_links(),

@@ -11,7 +11,7 @@ use super::invariants::check_along_counterexamples;
 use super::views::explaining;
 use crate::families::request::Request;
 use crate::reports::actors::ActorView;
-use crate::reports::exhibit::{Exhibit, Found, Watched};
+use crate::reports::model_view::{Exhibit, Found, Watched};
 use crate::reports::report::{Report, Stop};
 use crate::reports::shown::AsTree;
 use crate::search::erased::ErasedModel;

@@ -12,31 +12,31 @@ use quorate_engine::check::{Actors, Declaration};
 use stateright::actor::{Actor, ActorModel, ActorModelAction, ActorModelState};
 use stateright::{Model, Representative};
 
-use crate::cli::program::Confirmed;
+use crate::cli::single_model::Confirmed;
 use crate::families::check::AnyModel;
 use crate::families::request::Request;
 use crate::properties::{Checkable, Condition, Fairness, NO_DEADLOCK, Property, Strength};
-use crate::reports::exhibit::Exhibit;
-use crate::reports::listed::{MutantSummary, UsageError};
+use crate::reports::model_view::Exhibit;
 use crate::reports::report::Report;
 use crate::reports::samples::{SampleReport, Sampling};
+use crate::reports::summaries::{MutantSummary, UsageError};
 use crate::search::actors::CheckableActor;
 
 mod actors;
 mod choices;
-mod collector;
+mod confirmation;
 mod deadlock;
-mod exhibit;
 mod explanations;
+mod explorer_searches;
 mod guard;
 mod invariants;
-mod opinions;
 mod rounds;
 mod runner;
+mod sample_plan;
 mod sampler;
 mod sampling;
-mod settling;
 mod views;
+mod worst_cases;
 
 use choices::Choices;
 use runner::Erased;

@@ -7,17 +7,17 @@ use std::sync::Arc;
 use quorate_engine::check::Check;
 
 use super::choices::{Choices, Flags};
-use super::exhibit::exhibit;
 use super::explanations::report;
+use super::explorer_searches::exhibit;
 use super::invariants::check_along_counterexamples;
-use super::sampler::sample;
-use crate::cli::program::{Confirmed, Program};
+use super::sample_plan::sample;
+use crate::cli::single_model::{Confirmed, Program};
 use crate::families::check::{AnyModel, NEEDS_ACTORS};
 use crate::families::request::Request;
-use crate::reports::exhibit::Exhibit;
-use crate::reports::listed::{MutantSummary, UsageError};
+use crate::reports::model_view::Exhibit;
 use crate::reports::report::Report;
 use crate::reports::samples::{SampleReport, Sampling};
+use crate::reports::summaries::{MutantSummary, UsageError};
 use crate::tell;
 
 pub const NEEDS_HINTS: &str = "the model declares no rounds: call `ModelCheck::rounds` first";

@@ -6,12 +6,12 @@ use itertools::Itertools;
 use quorate_engine::check::Check;
 
 use super::choices::Choices;
-use super::collector::Collector;
+use super::sampler::Collector;
 use crate::cli::interrupt;
 use crate::cli::properties::named_by;
 use crate::reports::actors::ActorView;
-use crate::reports::listed::UsageError;
 use crate::reports::samples::{Observation, SampleReport, Sampling};
+use crate::reports::summaries::UsageError;
 use crate::search::Settings;
 use crate::search::actors::{Beginning, Sampled, Target};
 use crate::search::monitor::Monitor;

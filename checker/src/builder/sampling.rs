@@ -5,8 +5,8 @@ use std::hash::Hash;
 use std::sync::Arc;
 
 use super::ModelCheck;
-use crate::reports::listed::UsageError;
 use crate::reports::samples::{SampleReport, Sampling};
+use crate::reports::summaries::UsageError;
 use crate::search::actors::{CheckableActor, Host, PartialSynchrony};
 
 impl<A, C, H> ModelCheck<PartialSynchrony<A, C, H>>
@@ -26,7 +26,7 @@ where
     ///
     /// If the timers have no usable [durations](Self::with_durations), or a setting is invalid.
     pub fn sample(&self, settings: &Sampling) -> Result<SampleReport, UsageError> {
-        super::sampler::sample(self.check.erase(), &self.choices, settings)
+        super::sample_plan::sample(self.check.erase(), &self.choices, settings)
     }
 
     /// Makes the system synchronous from the start: timers respect their

@@ -6,10 +6,10 @@ use serde_json::Value;
 
 use super::invocation::Invocation;
 use super::layout::{count, paragraph, print};
-use super::line::{CommandLine, quoted, short_name};
 use super::options::Options;
+use super::program::{CommandLine, quoted, short_name};
 use super::search::Searched;
-use super::verb::Verb;
+use super::subcommand::Verb;
 use crate::families::built::{Label, Purpose};
 use crate::families::entry::{Entry, find};
 use crate::families::instances::DEFAULT;

@@ -4,11 +4,11 @@ use std::ffi::OsString;
 
 use clap::Command;
 
-use super::line::{AddedCommand, CommandLine};
+use super::program::{AddedCommand, CommandLine};
+use super::subcommand::Verb;
 use super::syntax;
-use super::verb::Verb;
 use crate::families::entry::{Entry, find};
-use crate::reports::listed::UsageError;
+use crate::reports::summaries::UsageError;
 
 /// The command that the arguments name.
 pub enum Named {

@@ -7,11 +7,11 @@ use clap::{ArgMatches, Command};
 use clap_complete::Shell;
 
 use super::layout::print;
-use super::line::CommandLine;
+use super::program::CommandLine;
 use super::syntax;
 use crate::families::entry::find;
-use crate::reports::listed::UsageError;
 use crate::reports::report::Outcome;
+use crate::reports::summaries::UsageError;
 
 /// Runs `completions`, whose arguments are `flags`.
 pub fn run(line: &CommandLine, program: &Path, flags: &ArgMatches) -> Result<Outcome, UsageError> {
@@ -102,7 +102,7 @@ mod tests {
     use clap::Arg;
 
     use super::*;
-    use crate::cli::line::{AddedCommand, Format};
+    use crate::cli::program::{AddedCommand, Format};
 
     const LINE: CommandLine = CommandLine {
         name: "cargo catalogue",

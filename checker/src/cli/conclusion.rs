@@ -4,9 +4,9 @@ use console::style;
 
 use super::interrupt;
 use super::layout::paragraph;
-use super::line::Format;
-use crate::reports::listed::UsageError;
+use super::program::Format;
 use crate::reports::report::{Outcome, Report, Stop};
+use crate::reports::summaries::UsageError;
 use crate::tell;
 
 pub const FAILED: &str = "FAILED: a verdict was unexpected.";

@@ -9,10 +9,10 @@ use super::layout::{print, write_file};
 use crate::families::built::{Label, Purpose};
 use crate::families::entry::{Entry, find};
 use crate::reports::address::RunNumbers;
-use crate::reports::listed::UsageError;
 use crate::reports::report::{Outcome, PropertyReport, Report};
 use crate::reports::sequence::with_title;
 use crate::reports::shown::Colours;
+use crate::reports::summaries::UsageError;
 use crate::tell;
 
 /// The width of the diagram of `--svg`, in pixels.

@@ -7,8 +7,8 @@ use crate::explorer::server::{Front, ServerSettings};
 use crate::explorer::{ServeError, Site};
 use crate::families::built::Purpose;
 use crate::reports::address::DEFAULT_ADDRESS;
-use crate::reports::listed::UsageError;
 use crate::reports::report::Outcome;
+use crate::reports::summaries::UsageError;
 use crate::tell;
 
 /// Serves the Explorer until the program is ended.

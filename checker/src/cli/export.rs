@@ -10,9 +10,9 @@ use crate::explorer::itf::CYCLE_DESCRIPTION;
 use crate::families::entry::Entry;
 use crate::properties::Progress;
 use crate::reports::address::RunNumbers;
-use crate::reports::listed::UsageError;
-use crate::reports::opened::Opened;
+use crate::reports::open_model::Opened;
 use crate::reports::report::Outcome;
+use crate::reports::summaries::UsageError;
 use crate::search::Settings;
 use crate::tell;
 

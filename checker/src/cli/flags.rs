@@ -7,8 +7,10 @@ use clap::builder::{EnumValueParser, IntoResettable, ValueParser};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, value_parser};
 
-use super::line::Format;
-use super::verb::Verb::{self, Check, Draw, Explore, Export, List, Mutants, Sample, Simulate};
+use super::program::Format;
+use super::subcommand::Verb::{
+    self, Check, Draw, Explore, Export, List, Mutants, Sample, Simulate,
+};
 use crate::explorer::hosts::host_name;
 use crate::families::entry::SEARCH_HEADING;
 use crate::reports::address::{DEFAULT_ADDRESS, RunNumbers};

@@ -5,14 +5,14 @@ use std::num::NonZeroU16;
 
 use clap::{ArgMatches, Command};
 
-use super::line::{CommandLine, short_name};
 use super::options::Options;
-use super::verb::Verb;
+use super::program::{CommandLine, short_name};
+use super::subcommand::Verb;
 use super::{flags, syntax};
 use crate::families::assumptions::for_liveness;
 use crate::families::entry::{Entry, find};
 use crate::families::selection::{Flags, Selection};
-use crate::reports::listed::UsageError;
+use crate::reports::summaries::UsageError;
 use crate::tell;
 
 pub struct Invocation {

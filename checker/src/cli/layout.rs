@@ -17,8 +17,8 @@ use itertools::Itertools;
 use serde::Serialize;
 use textwrap::WordSplitter;
 
-use crate::reports::listed::UsageError;
 use crate::reports::report::json_line;
+use crate::reports::summaries::UsageError;
 
 /// The spaces between two columns.
 const GAP: usize = 2;

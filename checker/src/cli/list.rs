@@ -3,13 +3,13 @@
 use console::measure_text_width;
 
 use super::layout::{self, json, paragraph, print, shortened};
-use super::line::{CommandLine, Format};
 use super::options::Options;
-use super::verb::Verb;
+use super::program::{CommandLine, Format};
+use super::subcommand::Verb;
 use crate::families::built::Purpose;
 use crate::families::entry::Entry;
 use crate::families::sections::Sections;
-use crate::reports::listed::InstanceSummary;
+use crate::reports::summaries::InstanceSummary;
 
 /// The maximum width of the name column. A longer name overflows without affecting other rows.
 const NAME_WIDTH_MAX: usize = 26;

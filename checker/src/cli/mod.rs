@@ -8,11 +8,12 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use crate::reports::listed::UsageError;
 use crate::reports::report::Outcome;
+use crate::reports::summaries::UsageError;
 use crate::tell;
 
 mod advice;
+mod arguments;
 mod completions;
 mod conclusion;
 mod counterexample;
@@ -24,15 +25,14 @@ mod flags;
 #[doc(hidden)]
 pub mod interrupt;
 mod invocation;
-#[doc(hidden)]
-pub mod lanes;
 pub(crate) mod layout;
-mod line;
 mod list;
 mod model_help;
 mod options;
 mod overflow;
-pub(crate) mod program;
+#[doc(hidden)]
+pub mod pool;
+mod program;
 mod progress;
 pub(crate) mod properties;
 mod report;
@@ -40,24 +40,24 @@ mod sample;
 mod sample_flags;
 mod search;
 mod simulate;
+pub(crate) mod single_model;
 mod sizes;
+mod subcommand;
 mod summary;
 mod syntax;
 mod tables;
 mod tally;
 #[cfg(test)]
 mod tests;
-mod verb;
 mod verdict;
 mod violations;
 mod walks;
-mod words;
 
+use arguments::Named;
 use invocation::Invocation;
 pub use layout::{Table, json, paragraph, print};
-pub use line::{AddedCommand, CommandLine, Format};
-use verb::Verb;
-use words::Named;
+pub use program::{AddedCommand, CommandLine, Format};
+use subcommand::Verb;
 #[doc(hidden)]
 pub use {counterexample::evidence, layout::write_file, tables::print_tables};
 
@@ -106,9 +106,9 @@ impl CommandLine {
         let mut arguments = arguments.into_iter();
         let program = PathBuf::from(arguments.next().unwrap_or_default());
         let mut words = Vec::from_iter(arguments);
-        let outcome = match words::take_command(self, &mut words) {
+        let outcome = match arguments::take_command(self, &mut words) {
             Named::Verb(verb) => {
-                let entry = words::take_model(self, verb, &mut words)?;
+                let entry = arguments::take_model(self, verb, &mut words)?;
                 dispatch(&Invocation::parse(self, verb, entry, words)?, &program)?
             }
             Named::Added(added) => {

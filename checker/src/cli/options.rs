@@ -10,8 +10,8 @@ use clap::ArgMatches;
 
 use super::flags::{is_set, value, values};
 use super::interrupt;
-use super::line::Format;
-use crate::reports::listed::UsageError;
+use super::program::Format;
+use crate::reports::summaries::UsageError;
 use crate::search::memory_limit::MemoryLimit;
 use crate::search::{Engine, FingerprintBits, Search, Settings};
 

@@ -7,9 +7,9 @@ use std::hint::black_box;
 use std::panic::{catch_unwind, set_hook, take_hook};
 use std::process::ExitCode;
 
-use super::line::CommandLine;
-use super::verb::Verb;
-use super::words::{Named, take_command};
+use super::arguments::{Named, take_command};
+use super::program::CommandLine;
+use super::subcommand::Verb;
 use crate::reports::report::Outcome;
 use crate::tell;
 

@@ -5,11 +5,11 @@ use std::fmt::{self, Debug};
 
 use clap::{ArgMatches, Command, ValueEnum};
 
-use super::verb::Verb;
+use super::subcommand::Verb;
 use crate::families::entry::{Entry, find};
 use crate::families::selection::Selection;
-use crate::reports::listed::UsageError;
 use crate::reports::report::Outcome;
+use crate::reports::summaries::UsageError;
 
 /// The output format.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, ValueEnum)]

@@ -4,8 +4,8 @@ use itertools::Itertools;
 
 use super::options::Options;
 use crate::families::built::Built;
-use crate::reports::listed::UsageError;
 use crate::reports::report::is_liveness;
+use crate::reports::summaries::UsageError;
 use crate::search::Engine;
 
 type NameAndTitle = (&'static str, &'static str);

@@ -5,8 +5,8 @@ use itertools::Itertools;
 
 use super::counterexample::{Form, PrintedRuns, first_shown, narration, usual_form};
 use super::layout::{json, paragraph, print, wrap};
-use super::line::CommandLine;
-use super::verb::Verb;
+use super::program::CommandLine;
+use super::subcommand::Verb;
 use super::verdict::{NOTHING_CHECKED, explanation, kind, search_line, verdict};
 use crate::families::built::{IN_FLIGHT, Label};
 use crate::families::instances::DEFAULT;

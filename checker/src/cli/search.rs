@@ -9,8 +9,8 @@ use super::violations::Violations;
 use crate::families::built::{Built, Label};
 use crate::families::check::aim;
 use crate::properties::Progress;
-use crate::reports::listed::UsageError;
 use crate::reports::report::{Report, Stop};
+use crate::reports::summaries::UsageError;
 use crate::search::Settings;
 use crate::tell;
 

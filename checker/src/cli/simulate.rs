@@ -7,20 +7,20 @@ use itertools::Itertools;
 use super::conclusion::{self, FAILED, MISSED};
 use super::invocation::Invocation;
 use super::layout::{count, counted, json, paragraph, print};
-use super::line::{CommandLine, Format};
+use super::program::{CommandLine, Format};
 use super::progress::Watch;
 use super::report::{
     Printed, detail, item, json_of, print_heading, print_stray_messages, safety_in_words,
 };
+use super::subcommand::Verb;
 use super::tally::Tally;
-use super::verb::Verb;
 use super::verdict::{NOTHING_CHECKED, kind};
 use super::{diagram, interrupt, walks};
 use crate::families::built::{Label, Purpose};
 use crate::families::entry::Entry;
 use crate::properties::{End, Progress};
-use crate::reports::listed::UsageError;
 use crate::reports::report::{Outcome, PropertyReport, Seeds, Stop};
+use crate::reports::summaries::UsageError;
 use crate::reports::times::milliseconds;
 use crate::search::actors::{Held, WalkedGoal};
 use crate::search::{Settings, Walks};

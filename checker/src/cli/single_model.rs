@@ -11,7 +11,7 @@ use quorate_engine::check::note_strays;
 use serde::Serialize;
 
 use super::failure::failure;
-use super::line::CommandLine;
+use super::program::CommandLine;
 use crate::families::built::{Built, Label, Purpose};
 use crate::families::check::AnyModel;
 use crate::families::checks::Checks;
@@ -20,9 +20,9 @@ use crate::families::instances::{
     DEFAULT, Instance, instance, json, name_with_changes, parameter_flags, with_flags,
 };
 use crate::families::selection::Selection;
-use crate::reports::listed::{InstanceSummary, UsageError};
 use crate::reports::presentation::Presentation;
 use crate::reports::report::Report;
+use crate::reports::summaries::{InstanceSummary, UsageError};
 use crate::search::{Engine, Search, Settings};
 
 const SUMMARY: &str = "check every reachable state";

@@ -8,20 +8,20 @@ use super::advice::Undecided;
 use super::conclusion::{self, MISSED};
 use super::invocation::Invocation;
 use super::layout::paragraph;
-use super::line::Format;
 use super::options::Options;
+use super::program::Format;
 use super::progress::print_between;
 use super::properties::{self, Checkable};
 use super::report::{Printed, print_heading, print_json};
 use super::search::{self, Searched};
-use super::{diagram, interrupt, lanes};
+use super::{diagram, interrupt, pool};
 use crate::families::assumptions::for_liveness;
 use crate::families::built::Purpose;
 use crate::families::entry::Entry;
 use crate::families::instances::DEFAULT;
 use crate::families::selection::Selection;
-use crate::reports::listed::UsageError;
 use crate::reports::report::{Outcome, Report};
+use crate::reports::summaries::UsageError;
 
 /// Introduces the report of a smaller size.
 pub const SMALLER_SIZE: &str = "\nThe same options, at a size at which a crash can lose writes:";
@@ -154,7 +154,7 @@ fn search_all(
         search::run(built, size.properties.as_deref(), &shared, is_alone)
     };
     let (mut all, mut error) = (Vec::new(), None);
-    lanes::in_order(planned.len(), lanes, search, |result| {
+    pool::in_order(planned.len(), lanes, search, |result| {
         let Ok(searched) = result.map_err(|why| error = Some(why)) else {
             return ControlFlow::Break(());
         };

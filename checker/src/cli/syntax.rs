@@ -6,10 +6,10 @@ use clap_complete::Shell;
 use itertools::Itertools;
 
 use super::flags::{self, Flag};
-use super::line::{AddedCommand, CommandLine, short_name};
 use super::model_help::with_parameters;
+use super::program::{AddedCommand, CommandLine, short_name};
 use super::sample_flags::SampleFlags;
-use super::verb::Verb;
+use super::subcommand::Verb;
 use crate::families::built::Purpose;
 use crate::families::entry::{Entry, Example, SEARCH_HEADING};
 

@@ -3,8 +3,8 @@
 use itertools::Itertools;
 
 use super::layout::{Table, count, paragraph, print};
-use super::line::Format;
 use super::options::Options;
+use super::program::Format;
 use super::progress::Watch;
 use crate::families::entry::Entry;
 use crate::reports::report::{AddedTable, Cell, Outcome, Report};

@@ -13,9 +13,9 @@ use crate::families::family::Family;
 use crate::families::instances::{DEFAULT, Instance};
 use crate::families::request::Request;
 use crate::properties::{Claimed, Condition, Property};
-use crate::reports::exhibit::Exhibit;
-use crate::reports::listed::MutantSummary;
+use crate::reports::model_view::Exhibit;
 use crate::reports::report::Report;
+use crate::reports::summaries::MutantSummary;
 use crate::search::{FingerprintBits, Settings};
 
 thread_local! {

@@ -4,13 +4,13 @@ use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
-use super::lanes;
+use super::pool;
 use super::tally::Tally;
 use crate::families::built::Purpose;
 use crate::families::entry::Entry;
 use crate::families::selection::Selection;
 use crate::properties::Progress;
-use crate::reports::listed::UsageError;
+use crate::reports::summaries::UsageError;
 use crate::search::{Settings, Walks};
 
 /// Takes the walks of `settings`, until a violation, the last seed or a limit. Apart from those
@@ -44,7 +44,7 @@ pub fn take(
     let count = usize::try_from(count).unwrap_or(usize::MAX);
     let (mut sum, mut error) = (None::<Tally>, None);
     let walk = |number: usize| drawing.walk(settings.first_seed + number as u64);
-    lanes::in_order(count, settings.threads.min(count), walk, |walked| {
+    pool::in_order(count, settings.threads.min(count), walk, |walked| {
         let Ok(Some(next)) = walked.map_err(|why| error = Some(why)) else {
             return ControlFlow::Break(());
         };

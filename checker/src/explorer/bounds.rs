@@ -17,7 +17,7 @@ use crate::families::entry::Entry;
 use crate::families::selection::Selection;
 use crate::properties::validate::steps;
 use crate::reports::address::{NoSuchRun, RunNumbers};
-use crate::reports::exhibit::Exhibit;
+use crate::reports::model_view::Exhibit;
 use crate::reports::shown::{ActionKind, Intervention, Panel, ShownAction};
 use crate::search::erased::ErasedState;
 

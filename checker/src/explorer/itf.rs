@@ -8,7 +8,7 @@ use serde_json::{Map, Value as Json, json};
 
 use crate::properties::validate::steps;
 use crate::reports::address::{NoSuchRun, RunNumbers};
-use crate::reports::opened::Opened;
+use crate::reports::open_model::Opened;
 use crate::reports::shown::{Log, Panel, Value};
 use crate::reports::words::{Brackets, Part, Tree};
 use crate::search::erased::ErasedState;
@@ -245,7 +245,7 @@ mod tests {
     use super::*;
     use crate::families::check::any_model;
     use crate::properties::{Checkable, Claimed};
-    use crate::reports::listed::About;
+    use crate::reports::summaries::About;
     use crate::search::quotient::Quotient;
 
     /// Three symmetric processes pass a token around. The state is the token's holder.

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use crate::families::entry::Entry;
 use crate::families::sections::Sections;
-use crate::reports::listed::InstanceSummary;
+use crate::reports::summaries::InstanceSummary;
 
 /// Builds the entry for `model` in the response of `/api/models`.
 pub fn listed(model: &dyn Entry) -> Value {

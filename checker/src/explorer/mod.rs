@@ -9,7 +9,6 @@
 mod assets;
 mod bounds;
 mod error;
-mod exhibition;
 pub(crate) mod hosts;
 mod http;
 pub(crate) mod itf;
@@ -17,6 +16,7 @@ mod listing;
 mod parameters;
 mod scheduler;
 mod searches;
+mod served_model;
 pub(crate) mod server;
 mod site;
 mod state_graph;
@@ -28,12 +28,12 @@ mod trail;
 
 pub use crate::reports::address::{DEFAULT_ADDRESS, NoSuchRun, RunNumbers, address_of_run};
 pub use crate::reports::claims::{Here, Kept, Standing};
-pub use crate::reports::exhibit::{
+pub use crate::reports::model_view::{
     Exhibit, Found, FoundVerdict, Notes, Qualifications, ShownClaim,
 };
-pub use crate::reports::listed::About;
-pub use crate::reports::opened::Opened;
-pub use crate::reports::shown_run::{Next, ShownRun, ShownState, Violation};
+pub use crate::reports::open_model::Opened;
+pub use crate::reports::run_view::{Next, ShownRun, ShownState, Violation};
+pub use crate::reports::summaries::About;
 pub use error::ServeError;
 pub use server::Front;
 pub use site::Site;

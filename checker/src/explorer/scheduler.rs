@@ -8,7 +8,7 @@ use itertools::Itertools;
 use serde::Serialize;
 
 use crate::properties::Condition;
-use crate::reports::exhibit::Exhibit;
+use crate::reports::model_view::Exhibit;
 use crate::reports::shown::{ActionKind, Intervention};
 use crate::search::erased::{ErasedAction, ErasedState};
 

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use serde::Serialize;
 
 use crate::properties::Progress;
-use crate::reports::exhibit::{Exhibit, Found, FoundVerdict, Qualifications, Watched};
+use crate::reports::model_view::{Exhibit, Found, FoundVerdict, Qualifications, Watched};
 use crate::search::Settings;
 use crate::search::distinct::lock;
 use crate::search::panics::panic_message;

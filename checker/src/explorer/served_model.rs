@@ -13,7 +13,7 @@ use crate::families::entry::Entry;
 use crate::families::selection::Selection;
 use crate::properties::Run;
 use crate::reports::address::{NoSuchRun, RunNumbers};
-use crate::reports::opened::Opened;
+use crate::reports::open_model::Opened;
 use crate::search::erased::ErasedModel;
 
 pub struct Exhibition {

@@ -9,7 +9,7 @@ use super::hosts::Hosts;
 use super::server::{Front, Server, ServerSettings};
 use super::stateright_page::files;
 use crate::families::entry::Entry;
-use crate::reports::opened::Opened;
+use crate::reports::open_model::Opened;
 use crate::search::Settings;
 use crate::tell;
 

@@ -11,7 +11,7 @@ use stateright::Model;
 use crate::properties::validate::steps;
 use crate::properties::{Condition, Run};
 use crate::reports::address::RunNumbers;
-use crate::reports::exhibit::Exhibit;
+use crate::reports::model_view::Exhibit;
 use crate::reports::shown::{ActionKind, Panel};
 use crate::search::erased::{ErasedModel, ErasedState};
 

@@ -2,7 +2,7 @@
 
 use crate::families::entry::Entry;
 use crate::reports::address::RunNumbers;
-use crate::reports::listed::UsageError;
+use crate::reports::summaries::UsageError;
 use crate::reports::tours::{Stop, Tour};
 
 impl Tour {

@@ -9,7 +9,7 @@ use super::site::host_and_port;
 use super::*;
 use crate::families::check::{AnyModel, any_model};
 use crate::properties::{Claimed, Condition, Fairness, Property, Run};
-use crate::reports::exhibit::{Found, Watched};
+use crate::reports::model_view::{Found, Watched};
 use crate::search::Settings;
 use crate::search::as_stateright::AsStateright;
 use crate::search::model_stepper::explore;

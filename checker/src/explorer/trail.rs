@@ -8,7 +8,7 @@ use std::sync::Mutex;
 
 use crate::properties::Run;
 use crate::reports::address::{NoSuchRun, RunNumbers, decode_step};
-use crate::reports::exhibit::Exhibit;
+use crate::reports::model_view::Exhibit;
 use crate::search::distinct::lock;
 use crate::search::erased::ErasedModel;
 

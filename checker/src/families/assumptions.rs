@@ -2,8 +2,8 @@
 
 use super::entry::Entry;
 use super::selection::{Flags, Selection};
-use crate::reports::listed::UsageError;
 use crate::reports::report::is_liveness;
+use crate::reports::summaries::UsageError;
 
 /// Some models have liveness properties only when certain flags are set. This function chooses
 /// which of those flags `--liveness` adds. The added flags never override the user's.

@@ -4,11 +4,11 @@ use serde_json::Value;
 
 use super::check::AnyModel;
 use super::selection::Selection;
-use crate::reports::exhibit::Notes;
-use crate::reports::listed::{About, MutantSummary};
-use crate::reports::opened::Opened;
+use crate::reports::model_view::Notes;
+use crate::reports::open_model::Opened;
 use crate::reports::presentation::Presentation;
 use crate::reports::report::Report;
+use crate::reports::summaries::{About, MutantSummary};
 use crate::search::Settings;
 
 /// Explains the messages in flight, which only the Explorer and a verbose report show.

@@ -2,11 +2,11 @@
 
 use super::request::{Request, run_model};
 use crate::properties::{Checkable, Claimed, refuse_shared_names};
-use crate::reports::exhibit::Exhibit;
-use crate::reports::listed::{MutantSummary, Named, UsageError};
+use crate::reports::model_view::Exhibit;
 use crate::reports::report::{MutantReport, Report, RunReport};
 use crate::reports::samples::{SampleReport, Sampling};
 use crate::reports::shown::{AsTree, Shows};
+use crate::reports::summaries::{MutantSummary, Named, UsageError};
 use crate::search::Settings;
 
 pub(crate) const NEEDS_ACTORS: &str =

@@ -1,8 +1,8 @@
 //! A model's default checks, and the sentences that sum them up.
 
 use super::selection::Flags;
-use crate::reports::listed::InstanceSummary;
 use crate::reports::presentation::{Headline, Presentation};
+use crate::reports::summaries::InstanceSummary;
 
 /// One check, as a command that a user can repeat.
 #[derive(Clone, Debug, PartialEq)]

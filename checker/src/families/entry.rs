@@ -5,11 +5,11 @@ use clap::{ArgMatches, Command};
 use super::built::{Built, Purpose};
 use super::checks::Checks;
 use super::selection::{Flags, Selection};
-use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
-use crate::reports::opened::Opened;
+use crate::reports::open_model::Opened;
 use crate::reports::presentation::Presentation;
 use crate::reports::report::{AddedTable, MutantReport, Report};
 use crate::reports::samples::Sampling;
+use crate::reports::summaries::{InstanceSummary, MutantSummary, UsageError};
 use crate::reports::tours::Tour;
 use crate::search::Settings;
 

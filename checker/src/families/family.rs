@@ -13,11 +13,11 @@ use super::instances::{
 };
 use super::request::Request;
 use super::selection::{Flags, Selection};
-use crate::reports::exhibit::Exhibit;
-use crate::reports::listed::{InstanceSummary, MutantSummary, UsageError};
+use crate::reports::model_view::Exhibit;
 use crate::reports::presentation::Presentation;
 use crate::reports::report::{AddedTable, Report};
 use crate::reports::samples::{SampleReport, Sampling};
+use crate::reports::summaries::{InstanceSummary, MutantSummary, UsageError};
 use crate::reports::tours::{Tour, read_tours};
 use crate::search::{Search, Settings};
 

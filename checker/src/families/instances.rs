@@ -7,8 +7,8 @@ use itertools::Itertools;
 use serde::Serialize;
 
 use super::selection::Flags;
-pub use crate::reports::listed::Named;
-use crate::reports::listed::{InstanceSummary, UsageError};
+pub use crate::reports::summaries::Named;
+use crate::reports::summaries::{InstanceSummary, UsageError};
 use crate::search::Search;
 
 /// A named set of parameter values for a model.

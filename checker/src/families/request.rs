@@ -9,8 +9,8 @@ use stateright::Model;
 
 use crate::properties::{Checkable, Claimed, Exploration, Parts, Property, Run};
 use crate::reports::growth::diagnosis;
-use crate::reports::listed::Named;
 use crate::reports::report::{Report, RunReport, Seeds, Stop};
+use crate::reports::summaries::Named;
 use crate::search::erased::{ErasedModel, check_erased, erased_property, revealed_exploration};
 use crate::search::growth::BOUNDED;
 use crate::search::model_stepper::explore_model;

@@ -8,7 +8,7 @@ use clap::{Arg, ArgMatches, Command};
 use itertools::Itertools;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
-use crate::reports::listed::UsageError;
+use crate::reports::summaries::UsageError;
 
 const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.');
 

@@ -2,8 +2,8 @@ use stateright::Model;
 
 use super::check::any_model;
 use crate::properties::{Claimed, Condition, Property};
-use crate::reports::listed::MutantSummary;
 use crate::reports::report::Seeds;
+use crate::reports::summaries::MutantSummary;
 use crate::search::{Settings, Walks};
 
 /// Counts from 0 to 9, and panics when the count reaches `self.0`.

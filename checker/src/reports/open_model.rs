@@ -4,8 +4,8 @@ use std::fmt::{self, Debug};
 
 use serde_json::{Value, json};
 
-use super::exhibit::Exhibit;
-use super::listed::About;
+use super::model_view::Exhibit;
+use super::summaries::About;
 
 /// A model that is open in the Explorer.
 pub struct Opened {

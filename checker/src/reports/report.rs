@@ -11,9 +11,9 @@ use stateright::Model;
 
 use super::address::{DEFAULT_ADDRESS, address_of_run};
 use super::facts;
-use super::listed::{MutantSummary, Named};
 use super::presentation::Presentation;
 pub use super::run::{RunReport, StepReport};
+use super::summaries::{MutantSummary, Named};
 pub use super::times::WorstCase;
 use crate::properties::{Answer, End, Exploration, Panic, Parts, Run, Strength, Verdict};
 use crate::search::actors::Walked;

@@ -5,7 +5,7 @@ use stateright::Model;
 
 use super::address::{Leads, NoSuchRun, RunNumbers, numbered};
 use super::claims::{Here, Kept, Standing, along, kept};
-use super::exhibit::Exhibit;
+use super::model_view::Exhibit;
 use super::shown::{Intervention, Panel, Scene, Scope, ShownAction};
 use crate::properties::validate::steps;
 use crate::properties::{Claimed, Run, classes_of};

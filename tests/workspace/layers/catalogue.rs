@@ -12,7 +12,7 @@ use crate::metadata::{default_packages, list, packages, root, text};
 /// The directories of the catalogue's packages.
 const PACKAGES: [&str; 5] = [
     "models/catalogue",
-    "models/histories",
+    "checker/histories",
     "specs/proofs",
     "tests/catalogue",
     "tests/explorer",
@@ -72,7 +72,7 @@ fn no_package_outside_the_catalogue_depends_on_it_even_for_tests_or_benchmarks()
 
 #[test]
 fn a_planted_dependency_and_a_planted_suite_are_reported() {
-    let histories = root().join("models/histories");
+    let histories = root().join("checker/histories");
     let suite = root().join("node/../tests/specs/main.rs");
     let package = json!({
         "dependencies": [{"kind": "dev", "path": histories}, {"path": root().join("node")}, {}],

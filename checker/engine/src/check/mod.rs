@@ -26,25 +26,25 @@ use crate::search::panics::described;
 use crate::search::strays::{StrayMessage, Strays};
 use crate::tell;
 
+mod checker_interface;
 mod declaration;
-mod earlier;
 mod fairness;
 mod guarded;
 mod methods;
+mod saved_results;
 mod stop;
-mod switch;
 mod symmetry;
 mod verdicts;
 
 pub use crate::search::arrivals::text::is_fault;
 pub use crate::search::arrivals::{IGNORED_ADVICE, is_witness, treatment};
+pub use checker_interface::{Quorate, QuorateBuilder, QuorateChecker};
 pub use declaration::Declaration;
-use earlier::Earlier;
 pub use fairness::{Actors, has_actor_actions};
 pub use guarded::{GuardedParts, guarded_state};
 pub use methods::{Coverage, Method, NO_ACTORS, NO_PROTOCOL};
+use saved_results::Earlier;
 pub use stop::Stop;
-pub use switch::{Quorate, QuorateBuilder, QuorateChecker};
 pub use verdicts::{Checked, note_strays};
 
 /// The name under which a report lists `safety_after_stabilisation` as unchecked.

@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
-use super::ceilings::Ceilings;
+use super::process_limits::Ceilings;
 
 /// The minimum interval between readings of the resident memory. Each reading costs a system call.
 const READ_EVERY_MICROS: u64 = 2_000;

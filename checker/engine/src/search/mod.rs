@@ -12,11 +12,10 @@
 //! | Stateright's searches | `stateright_engine`, which uses `as_stateright` and `erased` |
 
 pub mod actors;
-mod alarm;
 pub mod arrivals;
 pub mod as_stateright;
 mod cardinality;
-mod ceilings;
+pub mod component_search;
 mod components;
 pub mod distinct;
 pub mod erased;
@@ -31,6 +30,7 @@ pub mod model_stepper;
 pub mod monitor;
 pub mod panics;
 pub mod parallel;
+mod process_limits;
 pub mod quotient;
 mod recomputed;
 mod segmented;
@@ -40,7 +40,7 @@ pub mod simulate;
 pub mod stateright_engine;
 pub mod stepper;
 pub mod strays;
-pub mod synchronous;
+mod timeout;
 mod visited;
 
 pub use settings::{Engine, FingerprintBits, Search, Settings, Walks};

@@ -5,9 +5,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use super::Settings;
-use super::alarm::Alarm;
 use super::distinct::lock;
 use super::memory_limit::MemoryLimit;
+use super::timeout::Alarm;
 use crate::properties::{End, Progress};
 
 /// How often progress is reported.

@@ -11,14 +11,14 @@ use super::printer::Printer;
 use super::results::{draw_first, list, worst};
 use super::watchdog::Watchdog;
 use crate::cli::invocation::Invocation;
-use crate::cli::lanes::as_finished;
 use crate::cli::layout::{count, paragraph};
-use crate::cli::line::Format;
+use crate::cli::pool::as_finished;
+use crate::cli::program::Format;
 use crate::cli::progress::print_between;
 use crate::cli::{conclusion, interrupt, tables};
 use crate::families::checks::{Checks, Frame, Row};
-use crate::reports::listed::UsageError;
 use crate::reports::report::Outcome;
+use crate::reports::summaries::UsageError;
 
 pub fn run(invocation: &Invocation) -> Result<Outcome, UsageError> {
     let (options, models) = (&invocation.options, invocation.models()?);

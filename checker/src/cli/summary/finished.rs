@@ -7,24 +7,24 @@ use std::time::{Duration, Instant};
 
 use console::style;
 
+use crate::cli::arguments::{Named, take_command, take_model};
 use crate::cli::conclusion::is_cut_short;
 use crate::cli::counterexample::first_shown;
 use crate::cli::invocation::Invocation;
 use crate::cli::layout::{count, json, print};
-use crate::cli::line::CommandLine;
 use crate::cli::options::Limits;
+use crate::cli::program::CommandLine;
 use crate::cli::report::{Printed, print_heading, print_json};
 use crate::cli::search::{self, Searched};
 use crate::cli::simulate::{Simulated, Simulation};
 use crate::cli::sizes::{Planned, with_properties};
-use crate::cli::verb::Verb;
-use crate::cli::words::{Named, take_command, take_model};
+use crate::cli::subcommand::Verb;
 use crate::cli::{interrupt, sample};
 use crate::families::built::{Label, Purpose};
 use crate::families::checks::Row;
-use crate::reports::listed::UsageError;
 use crate::reports::report::{Outcome, Report, Stop, StrayMessage};
 use crate::reports::samples::SampleReport;
+use crate::reports::summaries::UsageError;
 
 /// Parses the command of a check.
 pub fn parse(line: &CommandLine, row: &Row) -> Result<Invocation, UsageError> {

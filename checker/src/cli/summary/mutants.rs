@@ -6,13 +6,13 @@ use super::finished::Finished;
 use super::results::list;
 use crate::cli::invocation::Invocation;
 use crate::cli::layout::{counted, json};
-use crate::cli::line::{Format, short_name};
+use crate::cli::program::{Format, short_name};
 use crate::cli::progress::print_between;
-use crate::cli::verb::Verb;
-use crate::cli::{conclusion, interrupt, lanes};
+use crate::cli::subcommand::Verb;
+use crate::cli::{conclusion, interrupt, pool};
 use crate::families::checks::Row;
-use crate::reports::listed::UsageError;
 use crate::reports::report::{MutantReport, Outcome};
+use crate::reports::summaries::UsageError;
 
 pub fn run(invocation: &Invocation) -> Result<Outcome, UsageError> {
     let (line, options) = (&invocation.line, &invocation.options);
@@ -25,7 +25,7 @@ pub fn run(invocation: &Invocation) -> Result<Outcome, UsageError> {
     let limits = options.limits.shared_by(lanes);
     let (mut outcomes, mut error) = (Vec::new(), None);
     let run = |index: usize| Finished::run(line, &rows[index], &limits);
-    lanes::in_order(rows.len(), lanes, run, |finished| {
+    pool::in_order(rows.len(), lanes, run, |finished| {
         let Ok(finished) = finished.map_err(|why| error = Some(why)) else {
             return ControlFlow::Break(());
         };

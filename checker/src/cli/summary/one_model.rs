@@ -12,17 +12,17 @@ use super::sentences::{print_heading, print_sentence, results_of};
 use super::watchdog::Watchdog;
 use crate::cli::advice::Undecided;
 use crate::cli::invocation::Invocation;
-use crate::cli::lanes::in_order;
 use crate::cli::layout::{counted, paragraph};
-use crate::cli::line::{CommandLine, Format};
+use crate::cli::pool::in_order;
+use crate::cli::program::{CommandLine, Format};
 use crate::cli::progress::print_between;
 use crate::cli::sizes::SMALLER_SIZE;
 use crate::cli::{conclusion, interrupt, tables};
 use crate::families::built::Purpose;
 use crate::families::checks::{Checks, Row};
 use crate::families::entry::Entry;
-use crate::reports::listed::UsageError;
 use crate::reports::report::Outcome;
+use crate::reports::summaries::UsageError;
 use crate::search::Engine;
 
 pub fn run(

@@ -4,10 +4,10 @@ use super::finished::Finished;
 use crate::cli::diagram;
 use crate::cli::invocation::Invocation;
 use crate::cli::layout::print;
-use crate::cli::line::CommandLine;
+use crate::cli::program::CommandLine;
 use crate::families::checks::Row;
-use crate::reports::listed::UsageError;
 use crate::reports::report::Outcome;
+use crate::reports::summaries::UsageError;
 
 /// Prints the command of each check, for `--list`.
 pub fn list<'a>(line: &CommandLine, rows: impl IntoIterator<Item = &'a Row>) -> Outcome {

@@ -6,7 +6,7 @@ use console::style;
 
 use super::finished::Finished;
 use crate::cli::layout::{paragraph, print};
-use crate::cli::line::CommandLine;
+use crate::cli::program::CommandLine;
 use crate::cli::verdict::kind;
 use crate::families::checks::{Claim, Line, Row, Section};
 use crate::reports::presentation::Headline;

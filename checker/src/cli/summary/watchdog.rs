@@ -9,11 +9,11 @@ use std::time::{Duration, Instant};
 use super::finished::Finished;
 use super::pace::Pace;
 use crate::cli::interrupt;
-use crate::cli::line::CommandLine;
 use crate::cli::options::Limits;
+use crate::cli::program::CommandLine;
 use crate::families::checks::Row;
-use crate::reports::listed::UsageError;
 use crate::reports::report::Outcome;
+use crate::reports::summaries::UsageError;
 
 /// The time between two looks at the running checks.
 const INTERVAL: Duration = Duration::from_millis(20);

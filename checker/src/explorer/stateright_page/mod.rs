@@ -8,7 +8,7 @@ use stateright::{Model, Path};
 
 use crate::properties::Run;
 use crate::properties::validate::steps;
-use crate::reports::exhibit::Exhibit;
+use crate::reports::model_view::Exhibit;
 use crate::search::erased::ErasedModel;
 
 pub mod files;

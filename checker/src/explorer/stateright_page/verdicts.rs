@@ -4,7 +4,7 @@ use itertools::Itertools;
 use serde_json::{Value, json};
 
 use crate::explorer::searches::SearchView;
-use crate::reports::exhibit::{Exhibit, FoundVerdict, ShownClaim};
+use crate::reports::model_view::{Exhibit, FoundVerdict, ShownClaim};
 use crate::reports::times::milliseconds;
 
 pub struct Verdicts<'a> {

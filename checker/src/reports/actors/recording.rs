@@ -9,7 +9,7 @@ use stateright::Model;
 use super::ActorView;
 use super::reading::{Action, Reader, Removed, State, Text};
 use crate::properties::{Condition, Property, Run};
-use crate::reports::exhibit::{Exhibit, Found};
+use crate::reports::model_view::{Exhibit, Found};
 use crate::reports::report::RunReport;
 use crate::search::actors::Moment;
 use crate::search::model_stepper::explore_model;

@@ -36,7 +36,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use super::panics::{self, describe_panic};
 
-mod asynchronous;
+mod after_stabilisation;
+mod before_stabilisation;
 mod confirmation;
 pub mod erased;
 mod full;
@@ -48,7 +49,6 @@ mod plan;
 mod reduced;
 mod rounds;
 mod sampling;
-mod stable;
 mod verdicts;
 mod walks;
 

@@ -9,17 +9,17 @@
 use itertools::Itertools;
 
 use super::Declined;
-use super::asynchronous::prefix::Prefix;
-use super::asynchronous::subsumption::TupleId;
+use super::after_stabilisation::Searches;
+use super::before_stabilisation::prefix::Prefix;
+use super::before_stabilisation::subsumption::TupleId;
 use super::ids::network::HISTORY;
 use super::ids::{Cache, Part, at, locals};
 use super::plan::Plan;
-use super::stable::Searches;
 use super::verdicts::conclusions::Facts;
 use super::verdicts::findings::{Finding, Method, Script};
 use crate::properties::{End, Progress};
+use crate::search::component_search::Mask;
 use crate::search::monitor::Monitor;
-use crate::search::synchronous::Mask;
 use crate::search::{Engine, Settings};
 
 /// One search explores the states before the network stabilises. It passes them in batches to a

@@ -14,7 +14,7 @@ use crate::properties::{Condition, Parts, Property};
 use crate::search::Settings;
 use crate::search::actors::erased::Synchrony;
 use crate::search::actors::ids::IdModel;
-use crate::search::synchronous::Mask;
+use crate::search::component_search::Mask;
 
 /// A set of actors that stay down.
 #[derive(Clone)]
@@ -310,7 +310,7 @@ impl Plan {
 
     /// Reports the safety properties in `witnessed` as violated, while the search continues.
     pub fn announce(&self, witnessed: Mask, settings: &Settings<'_>) {
-        for index in crate::search::synchronous::each(witnessed & self.safety) {
+        for index in crate::search::component_search::each(witnessed & self.safety) {
             settings.announce(
                 self.properties.names[index],
                 self.expected >> index & 1 == 1,

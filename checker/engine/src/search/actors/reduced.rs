@@ -8,7 +8,7 @@ use std::sync::Arc;
 use itertools::Itertools;
 use stateright::actor::Network;
 
-use super::asynchronous::merging;
+use super::before_stabilisation::merging;
 use super::erased::Scopes;
 use super::ids::group::Group;
 use super::ids::{Cache, IdModel, locals};
@@ -21,9 +21,9 @@ use super::{Declined, guarded};
 use crate::properties::{End, Exploration, Parts};
 use crate::search::Settings;
 use crate::search::actors::erased::Synchrony;
+use crate::search::component_search::{Mask, each};
 use crate::search::monitor::Monitor;
 use crate::search::short::Short;
-use crate::search::synchronous::{Mask, each};
 use crate::tell;
 
 const UNCONFIRMED_PANIC: &str = "the run to a panic of the model cannot be replayed";

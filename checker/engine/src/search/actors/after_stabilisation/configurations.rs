@@ -17,7 +17,7 @@ use crate::search::actors::ids::{Cache, Canonical, Event, Goals, Input, Tuple, a
 use crate::search::actors::model::Mark;
 use crate::search::actors::model::span::Span;
 use crate::search::actors::plan::Down;
-use crate::search::synchronous::Mask;
+use crate::search::component_search::Mask;
 
 /// If more than this many messages are in flight, the search assumes that the number of messages
 /// grows without bound. The verdict is then undecided, and names this limit.

@@ -6,7 +6,7 @@
 //!   those starting states. This holds if the network eventually becomes empty, and the model's
 //!   bounds never disable a delivery or a random choice. Also, in "P leads to Q", the trigger P
 //!   must stay true until Q is true.
-//! * **Check:** `asynchronous::conditions` checks the deliveries, and `asynchronous::obligations`
+//! * **Check:** `before_stabilisation::conditions` checks the deliveries, and `before_stabilisation::obligations`
 //!   checks the triggers. `verdicts` replays each counterexample in the model.
 //!
 //! Up to four searches run on their own threads: one for liveness and one for safety, each with and
@@ -24,12 +24,12 @@ use super::ids::Cache;
 use super::ids::table::Id;
 use super::plan::{Plan, mask};
 use super::verdicts::findings::{Finding, Method, Origin, Stabilised};
-use crate::search::actors::asynchronous::subsumption::Number;
+use crate::search::actors::before_stabilisation::subsumption::Number;
+use crate::search::component_search::{Mask, Stop, each};
 use crate::search::distinct::lock;
 use crate::search::monitor::Monitor;
 use crate::search::parallel::map_chunks;
 use crate::search::short::Short;
-use crate::search::synchronous::{Mask, Stop, each};
 
 mod configurations;
 mod timed;

@@ -12,8 +12,10 @@ use crate::search::actors::ids::{Event, Input};
 use crate::search::actors::verdicts::findings::{
     Finding, GROWS, Method, Origin, Stabilised, Within,
 };
+use crate::search::component_search::{
+    Edge, Mask, Node, Stop, Synchronous, SynchronousSearch, Trace,
+};
 use crate::search::short::sort_short;
-use crate::search::synchronous::{Edge, Mask, Node, Stop, Synchronous, SynchronousSearch, Trace};
 
 pub struct Turns {
     /// Each state is a list of ids:

@@ -36,7 +36,8 @@ pub fn count(set: &[u32]) -> u32 {
 #[inline]
 pub fn members(set: &[u32]) -> impl Iterator<Item = Slot> {
     let of_word = |(index, word): (Slot, &u32)| {
-        crate::search::synchronous::each((*word).into()).map(move |bit| index * 32 + bit as Slot)
+        crate::search::component_search::each((*word).into())
+            .map(move |bit| index * 32 + bit as Slot)
     };
     (0..).zip(set).flat_map(of_word)
 }

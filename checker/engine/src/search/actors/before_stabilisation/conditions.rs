@@ -9,7 +9,7 @@ use super::moves::Step;
 use super::steps::Steps;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Event, Input, Part, locals};
-use crate::search::synchronous::cascades::{Cascades, Reaction};
+use crate::search::component_search::cascades::{Cascades, Reaction};
 
 impl Steps {
     /// Returns an error message if the network might never drain. That can happen if a bound of the

@@ -18,8 +18,8 @@ use crate::search::actors::phases::{Publish, Searched};
 use crate::search::actors::plan::Plan;
 use crate::search::actors::verdicts::conclusions::Facts;
 use crate::search::actors::verdicts::findings::{Finding, Script};
+use crate::search::component_search::{Mask, each};
 use crate::search::monitor::Monitor;
-use crate::search::synchronous::{Mask, each};
 
 /// The number of states to expand between two looks at the suspects and the limits. This affects
 /// only speed.

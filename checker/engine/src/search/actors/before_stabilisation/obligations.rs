@@ -9,7 +9,7 @@ use crate::search::actors::ids::network::NONE;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Goals, IdModel, Input, Tuple, at, locals};
 use crate::search::actors::plan::Down;
-use crate::search::synchronous::Mask;
+use crate::search::component_search::Mask;
 
 pub struct Obligations {
     /// Leads-to properties are checked once for each of these sets of crashed actors. `downs[0]` is

@@ -11,15 +11,15 @@ use super::obligations::Obligations;
 use super::steps::Steps;
 use super::subsumption::{Parent, Subsumption, TupleId};
 use crate::search::actors::Declined;
-use crate::search::actors::asynchronous::subsumption::Number;
+use crate::search::actors::before_stabilisation::subsumption::Number;
 use crate::search::actors::erased::ActorsState;
 use crate::search::actors::ids::network::HISTORY;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, at, locals};
 use crate::search::actors::model::Mark;
 use crate::search::actors::plan::Plan;
+use crate::search::component_search::{Mask, each};
 use crate::search::monitor::Monitor;
-use crate::search::synchronous::{Mask, each};
 
 /// A search that merges evaluates the boundary for this many tuples, and then for one in
 /// `BOUNDARY_EVERY`.

@@ -6,12 +6,12 @@ use super::moves::{Space, StepId};
 use super::prefix::{Prefix, Witness};
 use super::steps::Steps;
 use crate::search::Settings;
-use crate::search::actors::asynchronous::subsumption::{NO_PARENT, Number};
+use crate::search::actors::before_stabilisation::subsumption::{NO_PARENT, Number};
 use crate::search::actors::ids::network::{HISTORY, LOCALS};
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Canonical, Event, Input, Part, Tuple, locals};
 use crate::search::actors::verdicts::findings::{Script, Stabilised};
-use crate::search::synchronous::each;
+use crate::search::component_search::each;
 
 /// Decides whether a run is still acceptable after steps were removed from it. The first slice is
 /// the final state of the shortened run. The second is the final state of the original run.

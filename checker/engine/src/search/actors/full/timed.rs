@@ -2,7 +2,7 @@
 //!
 //! A run is asynchronous until the network stabilises, and synchronous afterwards. This module
 //! enumerates the states in which the network can stabilise. It passes each of these states to
-//! `stable::timed`, which checks the rest of the run.
+//! `after_stabilisation::timed`, which checks the rest of the run.
 
 use itertools::Itertools;
 use stateright::Model;
@@ -10,13 +10,13 @@ use stateright::Model;
 use super::explore_by_ticks;
 use crate::properties::{Answer, End, Exploration, Parts, Progress, Property, Run, Verdict};
 use crate::search::Settings;
+use crate::search::actors::after_stabilisation::Searches;
 use crate::search::actors::erased::{Scopes, State, Synchrony};
 use crate::search::actors::ids::group::Group;
 use crate::search::actors::ids::table::{Id, Mirror};
 use crate::search::actors::ids::{Cache, IdModel};
 use crate::search::actors::model::DELIVERIES_END;
 use crate::search::actors::plan::{Plan, mask};
-use crate::search::actors::stable::Searches;
 use crate::search::actors::verdicts::conclusions::{
     Conclusions, Facts, Reduced, empty_exploration,
 };

@@ -27,11 +27,11 @@ use crate::search::actors::model::per_round::{Fact, facts};
 use crate::search::actors::model::renaming::Renaming;
 use crate::search::actors::model::span::Span;
 use crate::search::actors::model::step::{Effects, Own};
+use crate::search::component_search::{Mask, each};
 use crate::search::distinct::is_same;
 use crate::search::erased::{ErasedState, Key};
 use crate::search::fingerprint::fingerprint;
 use crate::search::short::{Short, sort_short};
-use crate::search::synchronous::{Mask, each};
 
 /// A model that works on the ids of interned values. It caches no results.
 ///

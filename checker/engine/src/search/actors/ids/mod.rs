@@ -11,8 +11,8 @@ use std::sync::{Arc, Mutex};
 use foldhash::{HashMap, HashSet};
 
 use super::model::Mark;
+use crate::search::component_search::Mask;
 use crate::search::distinct::lock;
-use crate::search::synchronous::Mask;
 
 mod canonical;
 mod classes;

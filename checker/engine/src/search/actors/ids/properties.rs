@@ -16,8 +16,8 @@ use super::table::Id;
 use super::terms::{Goals, Outcome, Part, Tuple, locals};
 use super::{Cache, at};
 use crate::search::actors::model::scopes::Clause;
+use crate::search::component_search::{Mask, each};
 use crate::search::erased::ErasedState;
-use crate::search::synchronous::{Mask, each};
 
 /// The type-erased properties of a check.
 #[derive(Clone)]

@@ -15,7 +15,7 @@ use super::lists::Lists;
 use super::network::HISTORY;
 use super::table::{Id, Mirror};
 use super::{Cache, Part, Tuple, locals};
-use crate::search::synchronous::Mask;
+use crate::search::component_search::Mask;
 
 /// An `Id` with this bit refers to a set of values instead of a single value.
 pub const SET: Id = 1 << 31;

@@ -4,7 +4,7 @@ use smallvec::SmallVec;
 
 use super::network::LOCALS;
 use super::table::Id;
-use crate::search::synchronous::Mask;
+use crate::search::component_search::Mask;
 
 /// A global state without its messages in flight. It holds the id of each actor's local state, and
 /// the id of Stateright's history variable. [`super::network`] defines the layout.

@@ -15,17 +15,17 @@ use super::round_search::RoundSearch;
 use super::steps::RoundSteps;
 use super::worker::Worker;
 use crate::search::actors::Declined;
-use crate::search::actors::asynchronous::moves::{Space, Step, StepId};
-use crate::search::actors::asynchronous::prefix::Prefix;
-use crate::search::actors::asynchronous::subsumption::TupleId;
+use crate::search::actors::before_stabilisation::moves::{Space, Step, StepId};
+use crate::search::actors::before_stabilisation::prefix::Prefix;
+use crate::search::actors::before_stabilisation::subsumption::TupleId;
 use crate::search::actors::ids::network::HISTORY;
 use crate::search::actors::ids::sets::SET;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Part, Tuple, at, locals};
 use crate::search::actors::model::scopes::Round;
 use crate::search::actors::verdicts::findings::Script;
+use crate::search::component_search::Mask;
 use crate::search::monitor::Monitor;
-use crate::search::synchronous::Mask;
 
 /// `Guide::follow` gives up after expanding `CHUNKS_MAX * CHUNK` states. An exact search then
 /// decides the suspect, so this affects only speed.

@@ -4,8 +4,8 @@ use super::results::Results;
 use crate::properties::End;
 use crate::search::actors::phases::Publish;
 use crate::search::actors::plan::Plan;
+use crate::search::component_search::Mask;
 use crate::search::monitor::Monitor;
-use crate::search::synchronous::Mask;
 
 #[derive(Clone, Copy)]
 pub struct Context<'a> {

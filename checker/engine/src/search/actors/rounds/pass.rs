@@ -23,8 +23,8 @@ use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Canonical, Part, Tuple, locals};
 use crate::search::actors::model::scopes::Round;
 use crate::search::actors::verdicts::findings::Finding;
+use crate::search::component_search::{Mask, each};
 use crate::search::parallel::map_chunks;
-use crate::search::synchronous::{Mask, each};
 
 /// A step in one round (a term or ballot) may send a new message that belongs to an earlier round.
 /// The earlier round must then be searched again. That could go on forever, so the search gives up

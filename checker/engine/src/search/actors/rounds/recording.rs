@@ -26,7 +26,7 @@ use smallvec::SmallVec;
 
 use super::worker::Worker;
 use crate::search::actors::Declined;
-use crate::search::actors::asynchronous::moves::Space;
+use crate::search::actors::before_stabilisation::moves::Space;
 use crate::search::actors::ids::group::Permutation;
 use crate::search::actors::ids::network::HISTORY;
 use crate::search::actors::ids::table::Id;

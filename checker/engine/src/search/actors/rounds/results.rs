@@ -7,8 +7,8 @@ use crate::search::actors::phases::Searched;
 use crate::search::actors::plan::mask;
 use crate::search::actors::verdicts::conclusions::Facts;
 use crate::search::actors::verdicts::findings::{Finding, Script};
+use crate::search::component_search::{Mask, each};
 use crate::search::monitor::Monitor;
-use crate::search::synchronous::{Mask, each};
 
 pub struct Results {
     pub findings: Vec<Finding<Script>>,

@@ -4,14 +4,14 @@
 use super::keys::map_tuple;
 use crate::properties::{End, Progress};
 use crate::search::actors::Declined;
-use crate::search::actors::asynchronous::bits;
-use crate::search::actors::asynchronous::moves::{Moves, Space, StepId};
-use crate::search::actors::asynchronous::subsumption::{Parent, Subsumption, TupleId};
+use crate::search::actors::before_stabilisation::bits;
+use crate::search::actors::before_stabilisation::moves::{Moves, Space, StepId};
+use crate::search::actors::before_stabilisation::subsumption::{Parent, Subsumption, TupleId};
 use crate::search::actors::ids::lists::Lists;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, at, locals};
+use crate::search::component_search::Mask;
 use crate::search::monitor::Monitor;
-use crate::search::synchronous::Mask;
 
 /// A search checks its limits on memory and states each time it has expanded this many states. This
 /// affects only speed.

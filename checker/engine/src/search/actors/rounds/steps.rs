@@ -9,7 +9,7 @@ use smallvec::SmallVec;
 
 use super::recording::{Effect, Recorder, Recording, history_after};
 use super::worker::Worker;
-use crate::search::actors::asynchronous::moves::{Space, Step, StepId};
+use crate::search::actors::before_stabilisation::moves::{Space, Step, StepId};
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Input, Part, Record};
 use crate::search::actors::model::Mark;

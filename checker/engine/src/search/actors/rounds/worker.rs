@@ -7,7 +7,7 @@ use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Input, Outcome};
 use crate::search::actors::model::Mark;
 use crate::search::actors::model::scopes::Round;
-use crate::search::synchronous::Mask;
+use crate::search::component_search::Mask;
 
 /// The per-thread state of the search.
 pub struct Worker {

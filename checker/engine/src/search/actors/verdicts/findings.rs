@@ -1,6 +1,6 @@
 //! Defines a search's result for one property.
 
-use crate::search::actors::asynchronous::subsumption::Number;
+use crate::search::actors::before_stabilisation::subsumption::Number;
 use crate::search::actors::ids::Event;
 use crate::search::actors::model::span::Ticks;
 

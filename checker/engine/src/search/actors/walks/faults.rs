@@ -12,10 +12,10 @@ use foldhash::quality::FixedState;
 use itertools::Itertools;
 use stateright::actor::{ActorModelAction, Id, Network};
 
-use super::cuts::Cut;
-use super::habits::{Habits, any_magnitude, weighted};
+use super::partitions::Cut;
 use super::position::{Message, Position, delivery};
 use super::queue::{Queue, Queued};
+use super::weights::{Habits, any_magnitude, weighted};
 use crate::search::actors::erased::Action;
 use crate::search::actors::model::network::in_flight;
 use crate::search::actors::model::step::actor_of;

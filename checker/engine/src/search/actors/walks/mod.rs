@@ -13,19 +13,19 @@
 //! | `shrink`, `replay` | shorten a counterexample, and repeat it with `Model::next_state` |
 //! | `simulation` | takes many walks on all threads, and sums them up |
 
-mod cuts;
 mod cycles;
-mod ending;
 pub mod faults;
 mod goals;
-mod habits;
 pub mod judge;
+mod partitions;
 pub mod position;
 mod queue;
 mod replay;
 mod shrink;
 pub mod simulation;
+mod stable_phase;
 mod walk;
+mod weights;
 
 pub use replay::NOT_REPLAYED;
 

@@ -5,7 +5,7 @@ use fastrand::Rng;
 use itertools::iproduct;
 use stateright::actor::Id;
 
-use super::habits::one_of;
+use super::weights::one_of;
 
 #[derive(Clone, Copy)]
 enum Shape {

@@ -2,7 +2,7 @@
 
 use stateright::Model;
 
-use super::ending::Step;
+use super::stable_phase::Step;
 use crate::properties::Run;
 use crate::search::actors::erased::Synchrony;
 

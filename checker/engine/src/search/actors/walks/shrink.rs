@@ -16,8 +16,8 @@ use foldhash::HashMap;
 use itertools::Itertools;
 use stateright::actor::{ActorModelAction, Id};
 
-use super::ending::{Ending, Step};
 use super::position::{Message, delivered, delivery};
+use super::stable_phase::{Ending, Step};
 use super::walk::{Caught, Ground, Walk};
 use crate::search::actors::erased::Action;
 use crate::search::actors::model::kind;

@@ -9,10 +9,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use fastrand::Rng;
 use itertools::Itertools;
 
-use super::ending::{Ending, Fate, Step, is_timeout, patience};
 use super::faults::Faults;
 use super::replay::{NOT_REPLAYED, replay};
 use super::shrink::{shrink, shrink_panic};
+use super::stable_phase::{Ending, Fate, Step, is_timeout, patience};
 use super::walk::{Caught, Ground, Shown, Walk};
 use crate::properties::{
     Answer, End, Exploration, Memory, Panic, Parts, Progress, Property, Run, Verdict,

@@ -12,11 +12,11 @@ use itertools::Itertools;
 use stateright::Model;
 use stateright::actor::{Actor, ActorModel, Id, LossyNetwork, Network, Out};
 
-use super::ending::Step;
 use super::faults::{Faults, Turn};
 use super::judge::Judge;
 use super::position::Position;
 use super::simulation::walk_actors;
+use super::stable_phase::Step;
 use crate::properties::validate::validate;
 use crate::properties::{Claimed, Condition, Property};
 use crate::search::actors::erased::Synchrony;

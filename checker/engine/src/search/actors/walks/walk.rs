@@ -3,10 +3,10 @@
 use fastrand::Rng;
 use stateright::actor::ActorModelAction;
 
-use super::ending::{Ending, Fate, Step, draw_down};
 use super::faults::{Faults, Turn};
 use super::judge::Judge;
 use super::position::{Message, Position};
+use super::stable_phase::{Ending, Fate, Step, draw_down};
 use crate::properties::Property;
 use crate::search::actors::erased::{Action, Scopes, Synchrony};
 use crate::search::monitor::Monitor;

@@ -3,9 +3,9 @@
 use super::exchanges::Unfinished;
 use super::graph::{Edge, Walker};
 use super::schedule::{self, Segment};
-use crate::search::actors::stable::configurations::SHOWN_STEPS;
+use crate::search::actors::after_stabilisation::configurations::SHOWN_STEPS;
 use crate::search::actors::verdicts::findings::TimedEvent;
-use crate::search::synchronous::{Mask, Node};
+use crate::search::component_search::{Mask, Node};
 
 /// If a run keeps reaching new states, the report shows at most this many of the run's timeouts.
 /// This affects only how a run is shown.

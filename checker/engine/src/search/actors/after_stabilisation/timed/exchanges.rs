@@ -37,9 +37,9 @@ use crate::search::actors::ids::network::{LOCALS, NONE};
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Event, Input};
 use crate::search::actors::verdicts::findings::TimedEvent;
+use crate::search::component_search::{Mask, each};
 use crate::search::fingerprint::{Fingerprint, fingerprint};
 use crate::search::short::sort_short;
-use crate::search::synchronous::{Mask, each};
 
 /// The id of a state in `Exchanges::kept`.
 pub type State = u32;

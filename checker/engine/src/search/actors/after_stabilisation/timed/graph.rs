@@ -40,8 +40,8 @@ use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Canonical, Event, Input, Part, at};
 use crate::search::actors::plan::{Goal, Kind};
 use crate::search::actors::verdicts::findings::TimedEvent;
-use crate::search::synchronous::Node;
-use crate::search::synchronous::tarjan::Target;
+use crate::search::component_search::Node;
+use crate::search::component_search::tarjan::Target;
 
 #[derive(Clone, Copy, Debug)]
 pub struct Edge {

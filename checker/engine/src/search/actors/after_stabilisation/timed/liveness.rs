@@ -22,8 +22,8 @@ use super::graph::{Edge, Walker};
 use super::reachability::Reachability;
 use super::schedule::{self, Segment};
 use crate::search::actors::ids::at;
-use crate::search::synchronous::Node;
-use crate::search::synchronous::tarjan::{Component, Digraph, Tarjan};
+use crate::search::component_search::Node;
+use crate::search::component_search::tarjan::{Component, Digraph, Tarjan};
 
 /// The maximum number of timeouts in a counterexample that shows a missed deadline. If the memory
 /// limit is above its default, the search raises this maximum in proportion. If the run would be

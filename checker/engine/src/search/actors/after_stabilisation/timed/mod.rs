@@ -34,7 +34,7 @@ use crate::search::actors::verdicts::findings::{
     Finding, GROWS, GROWS_IN_TIME, GROWS_SAFELY, GROWS_WITHOUT_DEADLINE, Method, Origin,
     Stabilised, Within,
 };
-use crate::search::synchronous::{Mask, Node};
+use crate::search::component_search::{Mask, Node};
 
 mod endings;
 mod exchanges;

@@ -18,7 +18,7 @@ use smallvec::SmallVec;
 use super::endings::Ending;
 use super::graph::{Graph, Walker};
 use crate::search::actors::ids::at;
-use crate::search::synchronous::Node;
+use crate::search::component_search::Node;
 
 /// Once a discrete state has this many clock zones, the search tries to finish early by
 /// over-approximating zones with their convex hulls. If that attempt is inconclusive, the exact

@@ -13,7 +13,7 @@ use super::pins::{Pins, ending_now, joined, pinned};
 use super::ranks::{Ranks, Value};
 use super::reached::{Reached, Version};
 use super::starts::Summaries;
-use crate::search::actors::asynchronous::moves::{Space, Step, StepId};
+use crate::search::actors::before_stabilisation::moves::{Space, Step, StepId};
 use crate::search::actors::ids::sets::SET;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Input, Outcome, Part, Record};

@@ -9,7 +9,7 @@ use crate::search::actors::rounds::pass::{Horizon, Pass};
 use crate::search::actors::rounds::results::Results;
 use crate::search::actors::rounds::worker::Workers;
 use crate::search::actors::verdicts::findings::Finding;
-use crate::search::synchronous::{Mask, each};
+use crate::search::component_search::{Mask, each};
 
 /// The number of rounds after round 0 that are searched with true numbers before a pass. This only
 /// tests an assumption, which the verdict names.

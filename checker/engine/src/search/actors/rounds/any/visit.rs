@@ -9,7 +9,7 @@ use crate::search::actors::ids::lists::Lists;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::rounds::keys::map_tuple;
 use crate::search::actors::rounds::round_search::{RoundSearch, Visit};
-use crate::search::synchronous::Mask;
+use crate::search::component_search::Mask;
 
 /// Stops early if it suspects a property in `urgent`.
 pub fn search_round(

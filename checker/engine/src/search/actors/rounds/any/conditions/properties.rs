@@ -13,9 +13,9 @@ use crate::search::actors::model::scopes::Clause;
 use crate::search::actors::rounds::any::orders::{Move, grid, until_limit};
 use crate::search::actors::rounds::any::ranks::{Ranks, Value};
 use crate::search::actors::rounds::any::reached::Reached;
+use crate::search::component_search::Mask;
 use crate::search::erased::ErasedState;
 use crate::search::monitor::Monitor;
-use crate::search::synchronous::Mask;
 
 /// A clause, and the name of its property.
 #[derive(Clone, Copy)]
