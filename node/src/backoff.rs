@@ -5,6 +5,7 @@ use std::time::Duration;
 use quorate::protocol::ProcessId;
 use tokio::time::Instant;
 
+use crate::cause::Cause;
 use crate::environment::{deadline_in, now, sleep};
 
 /// The pause before a retry when a node is down or there is no leader.
@@ -37,10 +38,10 @@ pub(crate) enum Clue {
 /// The latest failure at each node, from which the client picks the most informative one to report.
 /// The last attempt alone can mislead: it may just have gone to a node that is down.
 #[derive(Debug, Default)]
-pub(crate) struct Failures(Vec<(ProcessId, Clue, String)>);
+pub(crate) struct Failures(Vec<(ProcessId, Clue, Cause)>);
 
 impl Failures {
-    pub(crate) fn record(&mut self, node: ProcessId, clue: Clue, why: String) {
+    pub(crate) fn record(&mut self, node: ProcessId, clue: Clue, why: Cause) {
         self.0.retain(|(other, ..)| *other != node);
         self.0.push((node, clue, why));
     }
@@ -64,13 +65,16 @@ impl Failures {
     }
 
     /// Describes the most informative failure, or the latest of several equally informative ones.
-    pub(crate) fn cause(self) -> String {
-        match self.0.into_iter().max_by_key(|(_, clue, _)| *clue) {
-            Some((node, Clue::Reason, why)) => format!("node {}: {why}", node.0),
-            Some((node, Clue::Denied, why)) => format!("{why} (at node {})", node.0),
-            Some((.., why)) => why,
-            None => String::new(),
-        }
+    pub(crate) fn cause(self) -> Cause {
+        let Some((node, clue, why)) = self.0.into_iter().max_by_key(|(_, clue, _)| *clue) else {
+            return Cause::default();
+        };
+        let text = match clue {
+            Clue::Reason => format!("node {}: {why}", node.0),
+            Clue::Denied => format!("{why} (at node {})", node.0),
+            Clue::Unreachable | Clue::Unanswered => return why,
+        };
+        Cause { text, ..why }
     }
 }
 

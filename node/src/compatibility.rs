@@ -47,12 +47,9 @@ pub(crate) const HAS_VIEWS: ProcessId = ProcessId(u16::MAX - 4);
 /// number their requests from 0, so they never reach this value.
 pub(crate) const DENIAL: u64 = u64::MAX;
 
-/// The prefix that marks the error text of a handshake or a call as "access denied". The prefix
-/// serves as an error code, because handshake refusals and `CallError` have no field for a code.
+/// The prefix that marks the refusal of a handshake as "access denied". On the wire it serves as an
+/// error code, because a refusal has no field for one.
 pub(crate) const DENIED: &str = "access denied: ";
-
-/// The prefix of a `CallError`'s text when the node runs on another cluster's store.
-pub(crate) const WRONG_STORE: &str = "wrong store: ";
 
 /// A reserved frame length that announces a control frame between nodes.
 pub(crate) const CONTROL: u32 = u32::MAX;

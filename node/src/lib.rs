@@ -57,6 +57,7 @@
 mod advice;
 mod alert;
 mod backoff;
+mod cause;
 #[doc(hidden)]
 pub mod cluster_name;
 mod compatibility;

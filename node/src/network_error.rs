@@ -7,7 +7,8 @@ use quorate::protocol::ProcessId;
 use quorate::roster::Address;
 use thiserror::Error;
 
-use crate::compatibility::{DENIED, VERSION, WRONG_STORE};
+use crate::advice::Audience;
+use crate::compatibility::{DENIED, VERSION};
 
 /// What is wrong with two nodes of a user's cluster that expect different stores.
 pub(crate) const UNRELATED_STORES: &str = "refuse each other, because their stores were created \
@@ -22,11 +23,7 @@ pub enum Error {
     #[error("{0}")]
     Network(io::Error),
     /// The listen address is reachable from other machines, but remote access is not allowed.
-    #[error(
-        "{address} can be reached from other machines, but traffic is neither encrypted nor \
-         authenticated: listen on 127.0.0.1, require TLS, or set allow-remote = true on a trusted \
-         network"
-    )]
+    #[error("{}", not_loopback(address, Audience::Command))]
     NotLoopback {
         /// The address.
         address: Address,
@@ -127,26 +124,14 @@ pub enum Error {
     },
     /// The two sides have recorded different store ids (incarnations) for the same node, for
     /// example because its disk was replaced.
-    #[error(
-        "node {} previously had a different store: if its disk was replaced, leave the node out, \
-         because it could help elect a leader that lacks acknowledged writes (with Raft, run \
-         `quorate member replace {}`); otherwise use the same cluster file on all nodes",
-        .node.0,
-        .node.0
-    )]
+    #[error("{}", other_disk(*node, Audience::Command))]
     OtherDisk {
         /// The node whose store id differs.
         node: ProcessId,
     },
     /// A node reports different store ids (incarnations) than the client expects, so it belongs to
     /// another cluster with the same name.
-    #[error(
-        "{WRONG_STORE}node {} belongs to another cluster of the same name. If it was started on an \
-         empty directory, stop it and run `quorate member replace {}`. If the whole cluster was \
-         created again, use its cluster file, and delete the old cluster.members.json",
-        .node.0,
-        .node.0
-    )]
+    #[error("{}", wrong_store(*node, Audience::Command))]
     WrongStore {
         /// The node.
         node: ProcessId,
@@ -160,10 +145,7 @@ pub enum Error {
         why: String,
     },
     /// The two sides disagree on the number of nodes in the cluster.
-    #[error(
-        "the peer's cluster has {found} nodes, not {expected}: use the same cluster file on all \
-         nodes"
-    )]
+    #[error("{}", other_size(*found, *expected, Audience::Command))]
     OtherSize {
         /// The number of nodes according to the other side.
         found: usize,
@@ -233,6 +215,9 @@ pub enum Error {
         /// The cause.
         why: String,
     },
+    /// The node has answered a TLS handshake in plain text. This is a denial too.
+    #[error("{}", no_tls(Audience::Command))]
+    NoTls,
     /// Writes to the node's disk no longer complete.
     #[error("its disk is hung: no write has finished for {seconds} s")]
     HungDisk {
@@ -277,6 +262,18 @@ pub enum Error {
 }
 
 impl Error {
+    /// The message, with advice that the audience can follow.
+    pub(crate) fn text_for(&self, audience: Audience) -> String {
+        match self {
+            Self::NotLoopback { address } => not_loopback(address, audience),
+            Self::OtherDisk { node } => other_disk(*node, audience),
+            Self::WrongStore { node } => wrong_store(*node, audience),
+            Self::OtherSize { found, expected } => other_size(*found, *expected, audience),
+            Self::NoTls => no_tls(audience),
+            other => other.to_string(),
+        }
+    }
+
     pub(crate) fn denied(why: impl Display) -> Self {
         let why = why.to_string();
         Self::Denied { why }
@@ -289,6 +286,45 @@ impl Error {
             None => Self::Refused { why },
         }
     }
+}
+
+fn not_loopback(address: &Address, audience: Audience) -> String {
+    format!(
+        "{address} can be reached from other machines, but traffic is neither encrypted nor \
+         authenticated: listen on 127.0.0.1, require TLS, or {} on a trusted network",
+        audience.allow_remote()
+    )
+}
+
+fn other_disk(node: ProcessId, audience: Audience) -> String {
+    format!(
+        "node {} previously had a different store: if its disk was replaced, leave the node out, \
+         because it could help elect a leader that lacks acknowledged writes (with Raft, {}); \
+         otherwise {}",
+        node.0,
+        audience.replace(node),
+        audience.same_description()
+    )
+}
+
+fn wrong_store(node: ProcessId, audience: Audience) -> String {
+    format!(
+        "wrong store: node {} belongs to another cluster of the same name. If it was started on an \
+         empty directory, stop it and {}. If the whole cluster was created again, {}",
+        node.0,
+        audience.replace(node),
+        audience.follow_new_cluster()
+    )
+}
+
+fn other_size(found: usize, expected: usize, audience: Audience) -> String {
+    let advice = audience.same_description();
+    format!("the peer's cluster has {found} nodes, not {expected}: {advice}")
+}
+
+fn no_tls(audience: Audience) -> String {
+    let advice = audience.tls_for_node();
+    format!("{DENIED}the node does not use TLS: {advice}")
 }
 
 fn other(found: &Option<ProcessId>) -> String {

@@ -11,8 +11,8 @@ use quorate::roster::{Change, Incarnation};
 use quorate_node::key_value::{Answer, Client, Operation, PROTOCOL, Refusal, Reply};
 use quorate_node::storage::Disks;
 use quorate_node::transport::{
-    CallError, Caller, Hello, Inboxes, ReplyTo, Request, Speaker, Transport, TransportSettings,
-    bind,
+    CallError, Caller, Cause, Hello, Inboxes, ReplyTo, Request, Speaker, Transport,
+    TransportSettings, bind,
 };
 use quorate_node::{ledger, registers};
 use serde::Serialize;
@@ -204,7 +204,7 @@ async fn a_change_that_is_rejected_after_an_attempt_without_a_result_is_unknown(
             address: None,
         })
     };
-    let why = "there is no such member".to_owned();
+    let why = Cause::from("there is no such member");
     assert_eq!(
         replace().await,
         Err(CallError::Unknown { why: why.clone() })

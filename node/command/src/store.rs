@@ -6,7 +6,7 @@ use anyhow::{Context, Result};
 use quorate::protocol::ProcessId;
 use quorate_node::storage::{Contradiction, Identity, Store};
 
-use super::config::Cluster;
+use crate::config::Cluster;
 
 /// The store of a new node.
 pub(crate) fn create(

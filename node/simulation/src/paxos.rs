@@ -284,7 +284,7 @@ async fn read_at(
         match calls.ask(ProcessId(node), read, deadline.into()).await? {
             Answer::Holds(value) => Ok(Action::Read(workload.decode(value))),
             other => Err(CallError::NotDone {
-                why: format!("{other:?}"),
+                why: format!("{other:?}").into(),
             }),
         }
     };

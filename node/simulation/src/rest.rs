@@ -2,9 +2,10 @@
 //!
 //! No node is restarted for this, because a restart would reset its leaks and stuck jobs.
 
+use std::fmt::{self, Display};
 use std::time::Duration;
 
-use quorate_node::environment::{sleep, timeout};
+use quorate_node::environment::{Level, sleep, timeout};
 
 use crate::cluster::POLL;
 use crate::events::Event;
@@ -31,6 +32,28 @@ const TASKS_MAX: usize = 8;
 /// The levels that a deletion leaves after a disk error. The node warns that they stay until a restart.
 const OBSOLETE: [&str; 2] = ["bytes of replaced records", "blobs on disk"];
 
+/// Why a cluster is not at rest.
+struct Activity {
+    why: String,
+    /// Whether the latest decree that a node has timed took too long.
+    has_long_decree: bool,
+}
+
+impl From<String> for Activity {
+    fn from(why: String) -> Self {
+        Self {
+            why,
+            has_long_decree: false,
+        }
+    }
+}
+
+impl Display for Activity {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.why)
+    }
+}
+
 /// The run's clients must have stopped.
 pub(crate) async fn check(service: &impl Service) {
     count(Event::AtRest);
@@ -48,10 +71,7 @@ pub(crate) async fn check(service: &impl Service) {
     eventually(Leak, "rest", bounds.rest(), async || {
         let result = is_at_rest(service).await;
         // A visit may need a resend, if it is the first to use a broken connection.
-        if result
-            .as_ref()
-            .is_err_and(|why| why.contains("timed decree"))
-        {
+        if result.as_ref().is_err_and(|it| it.has_long_decree) {
             service.visit_all().await;
         }
         result
@@ -91,7 +111,7 @@ pub(crate) fn are_connected(nodes: &[Machine]) -> Result<(), String> {
     }
 }
 
-async fn is_at_rest(service: &impl Service) -> Result<(), String> {
+async fn is_at_rest(service: &impl Service) -> Result<(), Activity> {
     let (members, plan) = (service.members(), &service.cluster().plan);
     let writes = Vec::from_iter(members.iter().map(|node| disk::count_writes(*node)));
     sleep(QUIET).await;
@@ -102,11 +122,16 @@ async fn is_at_rest(service: &impl Service) -> Result<(), String> {
             .excess()
             .filter(|it| !(OBSOLETE.contains(&it.name) && disk::has_failed(node)))
             // With a lasting latency, a long decree is a correct measurement.
-            .filter(|it| !(it.name.ends_with("timed decree") && plan.settings.has_high_latency()))
-            .map(|it| limit(node, it.name, it.amount, it.at_rest));
-        let excess = Vec::from_iter(excess.filter_map(Result::err));
+            .filter(|it| !(it.name == Level::TIMED_DECREE && plan.settings.has_high_latency()));
+        let excess = Vec::from_iter(excess);
         if !excess.is_empty() {
-            return Err(excess.join("; "));
+            let limits = excess
+                .iter()
+                .map(|it| limit(node, it.name, it.amount, it.at_rest));
+            return Err(Activity {
+                why: Vec::from_iter(limits.filter_map(Result::err)).join("; "),
+                has_long_decree: excess.iter().any(|it| it.name == Level::TIMED_DECREE),
+            });
         }
         limit(
             node,
@@ -123,7 +148,8 @@ async fn is_at_rest(service: &impl Service) -> Result<(), String> {
         }
         Protocol::Paxos | Protocol::TwoPhaseCommit => 0,
     };
-    check_traffic(links_among(&members), heartbeats * HEARTBEAT_BYTES).await
+    check_traffic(links_among(&members), heartbeats * HEARTBEAT_BYTES).await?;
+    Ok(())
 }
 
 /// Checks that each link carries at most `bytes_max` in some period of [`QUIET`].

@@ -15,6 +15,7 @@ use tokio::task::yield_now;
 
 use super::service::Answer;
 use super::{Deployment, Error, PROTOCOL, address_of, event_loop};
+use crate::advice::Audience;
 use crate::backoff::{Backoff, Clue, has_time};
 use crate::environment::{deadline_in, elapsed, now};
 use crate::pending::FULL;
@@ -127,23 +128,25 @@ impl<P: Protocol> Client<P> {
         let failure = |error: CallError| Error::Request {
             node,
             address: address.clone(),
-            error: error.for_library(),
+            error,
         };
         // A node closes the whole connection if it cannot decode a request, and names no cause.
         let frame_max = TransportSettings::default().frame_max;
         let request = values::encode_intended(request, frame_max)
-            .map_err(|error| failure(CallError::not_done(error)))?;
+            .map_err(|error| failure(CallError::not_done(error.to_string())))?;
         let error = loop {
             match self.calls.ask_encoded(node, &request, deadline).await {
                 Ok(Answer::Output(output)) => match values::decode_unaltered(&output) {
                     Ok(output) => return Ok(output),
-                    Err(error) => break CallError::new(true, error),
+                    Err(error) => break CallError::new(true, error.to_string()),
                 },
                 Ok(Answer::Full) => break CallError::not_done(FULL),
                 Err(why) if why.clue() == Clue::Unreachable && has_time(deadline) => {
                     backoff.pause(false).await;
                 }
-                Err(why) => break why.into(),
+                Err(why) => {
+                    break CallError::new(why.is_unknown(), why.cause_for(Audience::Library));
+                }
             }
         };
         Err(failure(error))

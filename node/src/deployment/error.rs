@@ -7,8 +7,9 @@ use std::path::PathBuf;
 use quorate::protocol::ProcessId;
 use thiserror::Error;
 
+use crate::advice::Audience;
 use crate::transport::{self, Address, CallError, NotAnAddress};
-use crate::{advice, panics, runtime, storage, tls};
+use crate::{panics, runtime, storage, tls};
 
 /// An error in configuring a deployment, running a node, or sending a request.
 #[derive(Debug, Error)]
@@ -47,7 +48,7 @@ pub enum Error {
     )]
     NoStore(PathBuf),
     /// A store cannot be created or opened.
-    #[error("{}: {}", .directory.display(), advice::for_library(.error))]
+    #[error("{}: {}", .directory.display(), .error.text_for(Audience::Library))]
     Store {
         /// The store's directory.
         directory: PathBuf,

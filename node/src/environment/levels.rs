@@ -14,6 +14,11 @@ pub struct Level {
     pub at_rest: u64,
 }
 
+impl Level {
+    /// The name of the level that has the duration of the latest decree that a register has timed.
+    pub const TIMED_DECREE: &str = "milliseconds of the timed decree";
+}
+
 /// A node's current usage of each tracked resource.
 #[derive(Debug, Default)]
 pub struct Levels(Vec<Level>);

@@ -36,7 +36,7 @@ pub struct Aborted {
 impl From<Aborted> for CallError {
     fn from(aborted: Aborted) -> Self {
         match aborted.obstacle {
-            Some(obstacle) => Self::not_done(obstacle),
+            Some(obstacle) => Self::not_done(obstacle.to_string()),
             None => Self::not_done("a shard voted No or did not vote in time"),
         }
     }
@@ -168,7 +168,7 @@ impl Client {
                         (obstacle.to_string(), false)
                     }
                     Ok(Answer::Balance(Err(obstacle))) => {
-                        return Err(CallError::not_done(obstacle));
+                        return Err(CallError::not_done(obstacle.to_string()));
                     }
                     Ok(Answer::Full) => (FULL.to_owned(), true),
                     Ok(other) => return Err(unexpected(&other)),
@@ -205,7 +205,7 @@ impl Client {
 
 fn unexpected(answer: &Answer) -> CallError {
     match answer {
-        Answer::TooLong => CallError::not_done(format_args!(
+        Answer::TooLong => CallError::not_done(format!(
             "an account name is limited to {ACCOUNT_MAX} bytes, and a transfer to {CHANGES_MAX} \
              changes"
         )),

@@ -1,6 +1,6 @@
 //! The client. It finds the leader, retries requests, and reports unknown outcomes.
 
-use std::fmt::{self, Debug, Display};
+use std::fmt::Debug;
 use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::Duration;
 
@@ -9,7 +9,9 @@ use tokio::time::Instant;
 use super::extension::{Call, CallOf, Overview, Response, ResponseOf};
 use super::operations::{Answer, Operation, OperationOf, Refusal, Status, Values};
 use super::routing::Router;
+use crate::advice::Audience;
 use crate::backoff::{Backoff, Clue, Failures, has_time};
+use crate::cause::Cause;
 use crate::compiled::Compiled;
 use crate::environment::{deadline_in, secret};
 use crate::pending::FULL;
@@ -38,6 +40,7 @@ pub(crate) struct Client<V: Values> {
     turn: Duration,
     /// The node that the next request goes to.
     next: AtomicU16,
+    audience: Audience,
 }
 
 /// A client's session. Its commands are applied in order and at most once, even if they are
@@ -64,7 +67,12 @@ impl<V: Values> Client<V> {
             patience,
             turn: TURN,
             next,
+            audience: Audience::Command,
         }
+    }
+
+    pub(crate) fn with_audience(self, audience: Audience) -> Self {
+        Self { audience, ..self }
     }
 
     pub(crate) fn with_turn(self, turn: Duration) -> Self {
@@ -211,13 +219,13 @@ impl<V: Values> Client<V> {
                         backoff.pause(true).await
                     }
                     Ok(Response::Refusal(refusal)) => {
-                        return Err(CallError::not_done(Trouble::Refused(refusal)));
+                        return Err(self.not_done(Trouble::Refused(refusal)));
                     }
                     Ok(other) => return Err(CallError::senseless(&other)),
                     Err(why) if has_time(deadline) && !why.is_denied() => {
                         backoff.pause(why.is_overload()).await
                     }
-                    Err(why) => return Err(CallError::not_done(why)),
+                    Err(why) => return Err(self.not_done(Trouble::NoAnswer(why))),
                 }
             }
         })
@@ -260,11 +268,9 @@ impl<V: Values> Client<V> {
                 .await
             {
                 Ok(Response::Answer(answer)) => Ok(answer),
-                Ok(Response::Refusal(refusal)) => {
-                    Err(CallError::not_done(Trouble::Refused(refusal)))
-                }
+                Ok(Response::Refusal(refusal)) => Err(self.not_done(Trouble::Refused(refusal))),
                 Ok(other) => Err(CallError::senseless(&other)),
-                Err(why) => Err(CallError::not_done(why)),
+                Err(why) => Err(self.not_done(Trouble::NoAnswer(why))),
             }
         })
     }
@@ -276,6 +282,10 @@ impl<V: Values> Client<V> {
     /// The deadline of a request that begins now.
     pub(crate) fn deadline(&self) -> Instant {
         deadline_in(self.patience)
+    }
+
+    fn not_done(&self, trouble: Trouble) -> CallError {
+        CallError::not_done(trouble.cause_for(self.audience))
     }
 
     async fn ask(
@@ -330,7 +340,7 @@ impl<V: Values> Client<V> {
                         return Err(Failed {
                             is_unknown,
                             has_ended: false,
-                            why,
+                            why: why.into(),
                         });
                     }
                     Ok(Response::Pending) => Trouble::Pending,
@@ -356,7 +366,7 @@ impl<V: Values> Client<V> {
                 let is_cut_short =
                     matches!(trouble, Trouble::NoAnswer(NoAnswer::Silent)) && !has_time(deadline);
                 if !(is_cut_short && failures.has_given_reason(node)) {
-                    failures.record(node, trouble.clue(), trouble.describe(call));
+                    failures.record(node, trouble.clue(), trouble.describe(call, self.audience));
                 }
                 let is_denied = match trouble {
                     Trouble::Refused(Refusal::NotLeader {
@@ -366,9 +376,10 @@ impl<V: Values> Client<V> {
                 };
                 // Do not start an attempt that cannot succeed.
                 if is_final || is_denied || !has_time(deadline) {
-                    let why = match is_final {
-                        true => trouble.to_string(),
-                        false => failures.cause(),
+                    let why = if is_final {
+                        trouble.cause_for(self.audience)
+                    } else {
+                        failures.cause()
                     };
                     return Err(Failed {
                         // Only the leader's final response settles a change that it has deferred.
@@ -443,7 +454,7 @@ struct Failed {
     is_unknown: bool,
     /// Whether the session has expired.
     has_ended: bool,
-    why: String,
+    why: Cause,
 }
 
 impl Failed {
@@ -451,7 +462,7 @@ impl Failed {
         Self {
             is_unknown: true,
             has_ended: false,
-            why: format!("unexpected response: {response:?}"),
+            why: format!("unexpected response: {response:?}").into(),
         }
     }
 }
@@ -481,7 +492,7 @@ impl Trouble {
     }
 
     /// Explains why `call` has failed.
-    fn describe<C, Q>(&self, call: &Call<C, Q>) -> String {
+    fn describe<C, Q>(&self, call: &Call<C, Q>, audience: Audience) -> Cause {
         match (self, call) {
             // A leader without a free view responds as if it were overloaded.
             (
@@ -489,8 +500,8 @@ impl Trouble {
                 Call::Operation(Operation::BeginRange { .. } | Operation::BeginBackup { .. }),
             ) => "the leader's views were busy with other backups and ranges, or it was \
                   overloaded: raise the timeout, or try again later"
-                .to_owned(),
-            _ => self.to_string(),
+                .into(),
+            _ => self.cause_for(audience),
         }
     }
 
@@ -511,53 +522,41 @@ impl Trouble {
             Self::Pending => false,
         }
     }
-}
 
-impl Display for Trouble {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NoAnswer(why) => write!(f, "{why}"),
-            Self::Refused(Refusal::NotLeader { .. } | Refusal::Deposed { .. }) => {
-                write!(
-                    f,
-                    "no leader responded in time: raise the timeout, or check with `quorate \
-                     status` that a majority is up"
-                )
-            }
-            Self::Pending => write!(
-                f,
-                "the leader waits for a majority: check `quorate status`, and repeat the command"
+    /// The cause, with advice that the audience can follow.
+    fn cause_for(&self, audience: Audience) -> Cause {
+        let status = audience.status();
+        let text = match self {
+            Self::NoAnswer(why) => return why.cause_for(audience),
+            Self::Refused(Refusal::NotLeader { .. } | Refusal::Deposed { .. }) => format!(
+                "no leader responded in time: raise the timeout, or check with {status} that a \
+                 majority is up"
             ),
-            Self::Refused(Refusal::Full) => write!(f, "{FULL}"),
-            Self::Refused(Refusal::Ended) => write!(f, "the session has expired"),
+            Self::Pending => {
+                format!("the leader waits for a majority: check {status}, and repeat the command")
+            }
+            Self::Refused(Refusal::Full) => FULL.to_owned(),
+            Self::Refused(Refusal::Ended) => "the session has expired".to_owned(),
             Self::Refused(Refusal::TooLong { key_max, value_max }) => {
-                write!(
-                    f,
-                    "a key is limited to {key_max} bytes, and a value to {value_max} bytes"
-                )
+                format!("a key is limited to {key_max} bytes, and a value to {value_max} bytes")
             }
-            Self::Refused(Refusal::DiskNearlyFull) => {
-                write!(
-                    f,
-                    "a disk is nearly full, and no leader has a majority with space: delete keys, or \
-                     free space on the nodes that `quorate status` names"
-                )
-            }
+            Self::Refused(Refusal::DiskNearlyFull) => format!(
+                "a disk is nearly full, and no leader has a majority with space: {} on the nodes \
+                 that {status} names",
+                audience.free_space()
+            ),
             Self::Refused(Refusal::NoView) => {
-                write!(
-                    f,
-                    "the node has lost the moment that was being read, because it has restarted, \
-                     another reader has replaced the idle view, or this one was disconnected for a \
-                     minute: start again"
-                )
+                "the node has lost the moment that was being read, because it has restarted, \
+                 another reader has replaced the idle view, or this one was disconnected for a \
+                 minute: start again"
+                    .to_owned()
             }
             Self::Refused(Refusal::NotTransferred) => {
-                write!(
-                    f,
-                    "leadership was not transferred: the target must be another node that is up \
-                     and reachable"
-                )
+                "leadership was not transferred: the target must be another node that is up and \
+                 reachable"
+                    .to_owned()
             }
-        }
+        };
+        text.into()
     }
 }

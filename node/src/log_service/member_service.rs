@@ -17,6 +17,7 @@ use super::extension::{Call, Overview, Progress};
 use super::forwarding::Forwarder;
 use super::versioned::{Received, ReceivedOf};
 use super::{Log, LogService, Machine, Operation, OperationOf, Refusal};
+use crate::advice::Audience;
 use crate::environment::{Tunable, elapsed, now, roster_rules};
 use crate::runtime::{Inspection, Service};
 use crate::storage::{self, DiskSpace, Version1Log};
@@ -257,7 +258,9 @@ impl<M: Machine> MemberService<M> {
                 self.settling.push((change, since));
                 Response::Pending
             }
-            Err(objection) => Response::Rejected(objection.to_string()),
+            Err(objection) => {
+                Response::Rejected(Audience::of_cluster(M::IS_USERS).objection(&objection))
+            }
         }
     }
 

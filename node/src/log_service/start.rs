@@ -10,6 +10,7 @@ use quorate::roster::{Address, Change, Disks, Incarnation, Peering, Relocation, 
 use thiserror::Error;
 
 use super::{Client, Encoded, MemberSettings};
+use crate::advice::Audience;
 use crate::compatibility::RAFT_KEY_VALUE;
 use crate::environment::{Listener, roster_rules};
 use crate::schema::Schema;
@@ -34,6 +35,7 @@ pub struct Startup<'a> {
     /// The name of the protocol in handshakes and stores.
     pub(crate) protocol: &'static str,
     pub(crate) schema: Schema,
+    pub(crate) audience: Audience,
     /// The random id (incarnation) of each initial node's store, if the cluster file lists them.
     /// These ids reveal when a node's disk has been replaced.
     pub disks: Disks,
@@ -111,6 +113,7 @@ impl<'a> Startup<'a> {
             directory,
             protocol: RAFT_KEY_VALUE,
             schema: Schema::default(),
+            audience: Audience::Command,
             disks: Disks::new(),
             roster: None,
             fixed: FixedSettings::new(),
@@ -301,6 +304,7 @@ impl<'a> Startup<'a> {
     fn client(&self, patience: Duration) -> Client<Encoded> {
         let client = Client::new(self.protocol, self.cluster, self.nodes.to_vec(), patience);
         let client = client
+            .with_audience(self.audience)
             .with_tls(self.tls.clone())
             .with_schema(self.schema.clone())
             .with_disks(self.disks.clone());

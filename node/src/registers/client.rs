@@ -86,7 +86,7 @@ impl Client {
             Ok(other) => Err(unexpected(&other)),
             // A read has no effect that clients can observe, so every failure can be reported as
             // not done.
-            Err(error) => Err(CallError::not_done(error.why())),
+            Err(error) => Err(CallError::not_done(error.into_cause())),
         }
     }
 
@@ -121,16 +121,18 @@ impl Client {
                 let node = ProcessId(self.next.load(Ordering::Relaxed) % self.calls.count());
                 let ask = |wait| self.calls.attempt(node, operation, wait);
                 let (why, clue, is_overload) = match backoff.attempt(node, TURN, ask).await {
-                    Ok(Answer::Full) => (FULL.to_owned(), Clue::Reason, true),
+                    Ok(Answer::Full) => (FULL.into(), Clue::Reason, true),
                     // Keep trying, because another node may have free space.
                     Ok(Answer::DiskNearlyFull) => {
                         full_disks.insert(node);
-                        (DISK_NEARLY_FULL.to_owned(), Clue::Reason, false)
+                        (DISK_NEARLY_FULL.into(), Clue::Reason, false)
                     }
                     Ok(answer) => return Ok(answer),
                     Err(why) => {
                         is_unknown |= NoAnswer::is_unknown(&why);
-                        (why.to_string(), why.clue(), why.is_overload())
+                        let clue = why.clue();
+                        let is_overload = why.is_overload();
+                        (why.into(), clue, is_overload)
                     }
                 };
                 failures.record(node, clue, why);
@@ -149,7 +151,7 @@ impl Client {
 
 fn unexpected(answer: &Answer) -> CallError {
     match answer {
-        Answer::TooLong => CallError::not_done(format_args!(
+        Answer::TooLong => CallError::not_done(format!(
             "a name is limited to {NAME_MAX} bytes, and a value to {VALUE_MAX} bytes"
         )),
         other => CallError::senseless(other),

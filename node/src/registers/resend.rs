@@ -11,7 +11,7 @@ use quorate::registers::{Register, State};
 use quorate::timing::{PaxosTimeouts, STRETCH_MAX};
 
 use super::Name;
-use crate::environment::{Levels, Tunable, elapsed, now};
+use crate::environment::{Level, Levels, Tunable, elapsed, now};
 
 /// The longest timeout, as a multiple of the shortest.
 const FACTOR_MAX: Tunable = Tunable::new("growth of the resend timeout", 1, STRETCH_MAX as usize);
@@ -71,7 +71,7 @@ impl ResendTimeout {
     pub(super) fn add_levels(&self, levels: &mut Levels) {
         let [latest, usual] = [self.latest, self.least.max(PaxosTimeouts::default().resend)];
         let [latest, usual] = [latest, usual].map(|it| it.as_millis() as u64);
-        levels.at_most("milliseconds of the timed decree", latest, usual);
+        levels.at_most(Level::TIMED_DECREE, latest, usual);
     }
 
     fn longest(&self) -> Duration {

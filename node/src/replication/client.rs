@@ -83,7 +83,7 @@ impl<O: Objects> Client<O> {
                 "the node responded to a read as if it were a write",
             )),
             // A read has no effect, so every failure can be reported as not done.
-            Err(error) => Err(CallError::not_done(error.why())),
+            Err(error) => Err(CallError::not_done(error.into_cause())),
         }
     }
 
@@ -133,14 +133,14 @@ impl<O: Objects> Client<O> {
             let (why, is_overload) = match self.calls.ask(self.node, &operation, deadline).await {
                 Ok(Answer::Done(response)) => return Ok(response),
                 Ok(Answer::TooLong) => {
-                    return Err(CallError::not_done(format_args!(
+                    return Err(CallError::not_done(format!(
                         "a name is limited to {NAME_MAX} bytes, and a value or a whole set to \
                          {VALUE_MAX} bytes"
                     )));
                 }
                 Ok(Answer::DiskNearlyFull) => {
                     let node = self.node.0;
-                    return Err(CallError::not_done(format_args!(
+                    return Err(CallError::not_done(format!(
                         "node {node} refused the request: {DISK_NEARLY_FULL}"
                     )));
                 }

@@ -92,19 +92,14 @@ impl Shared {
         }
     }
 
-    /// Rewords the advice of a failure, and extends its cause if the nodes cannot form a cluster.
+    /// Extends the cause of a failure if the nodes cannot form a cluster.
     fn explain(&self, error: CallError) -> CallError {
-        let error = error.for_library();
         let Some([one, other]) = self.inner.nodes_with_unrelated_stores() else {
             return error;
         };
         let is_unknown = matches!(error, CallError::Unknown { .. });
-        let why = format!(
-            "{}. Nodes {} and {} {UNRELATED_STORES}",
-            error.why(),
-            one.0,
-            other.0
-        );
+        let mut why = error.into_cause();
+        why.text += &format!(". Nodes {} and {} {UNRELATED_STORES}", one.0, other.0);
         CallError::new(is_unknown, why)
     }
 
@@ -120,7 +115,8 @@ impl Shared {
 
 fn encode(value: &impl Data) -> Result<Bytes, CallError> {
     let bytes = values::encode_equal(value, VALUE_BYTES_MAX);
-    bytes.map(Bytes::from).map_err(CallError::not_done)
+    let bytes = bytes.map_err(|error| CallError::not_done(error.to_string()))?;
+    Ok(bytes.into())
 }
 
 fn decode<T: Data>(reply: Result<Bytes, String>) -> Result<T, String> {
@@ -157,7 +153,7 @@ impl<M: StateMachine> Client<M> {
         let reply = self.shared.execute(encode(command)?).await;
         let reply = reply.map_err(|error| self.shared.explain(error))?;
         decode(reply).map_err(|why| CallError::Unknown {
-            why: format!("the command was applied, but {why}"),
+            why: format!("the command was applied, but {why}").into(),
         })
     }
 

@@ -33,7 +33,7 @@ mod start;
 
 pub use crate::deployment::Error;
 pub use crate::log_service::{Overview, Progress, Role, Status};
-pub use crate::transport::CallError;
+pub use crate::transport::{CallError, Cause};
 pub use application::Leadership;
 pub use client::Client;
 pub use cluster::Cluster;

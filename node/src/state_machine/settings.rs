@@ -6,6 +6,7 @@ use std::time::Duration;
 use quorate::raft::Limits;
 use quorate::roster::{Address, Roster};
 
+use crate::advice::Audience;
 use crate::deployment::{Error, Stores};
 use crate::log_service::{Client, Encoded, KeyValueSettings};
 use crate::schema::Schema;
@@ -92,6 +93,7 @@ impl Settings {
             self.addresses.clone(),
             self.timeout,
         )
+        .with_audience(Audience::Library)
         .with_tls(tls)
         .with_schema(self.schema.clone());
         match &self.roster {

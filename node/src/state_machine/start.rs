@@ -14,17 +14,18 @@ use tokio_util::sync::CancellationToken;
 use super::application::{Application, Publish};
 use super::hosted::Hosted;
 use super::settings::Settings;
+use crate::advice::Audience;
 use crate::alert::alert;
 use crate::deployment::{Error, Stores, address_of};
 use crate::environment::{Listener, sleep, spawn_until};
 use crate::log_service::{
     MemberSettings, StartError, Startup, assemble_multi_paxos, assemble_raft,
 };
+use crate::panics;
 use crate::runtime::{Readiness, Site};
 use crate::storage::{DiskSpace, Store};
 use crate::tls::{Files, Mode, Tls};
 use crate::transport::{Peers, listen};
-use crate::{advice, panics};
 
 /// A node refuses commands while its disk has fewer free bytes.
 const DISK_RESERVE: u64 = 256 << 20;
@@ -141,6 +142,7 @@ impl Launch {
             &directory,
         );
         startup.protocol = self.settings.protocol;
+        startup.audience = Audience::Library;
         startup.schema = self.settings.schema.clone();
         startup.roster = self.settings.roster.as_ref();
         startup.tls = self.tls.clone();
@@ -224,7 +226,7 @@ impl Launch {
             StartError::OtherSize { first, listed } => format!(
                 "the cluster was created with {first} addresses, not {listed}: list only those"
             ),
-            other => advice::for_library(other),
+            other => other.to_string(),
         };
         Error::NotAdmitted { node: self.me, why }
     }

@@ -4,6 +4,7 @@ use std::io;
 
 use super::tables::{FORMAT, FORMAT_WITH_LOG};
 use super::{Contradiction, Identity, VERSION};
+use crate::advice::Audience;
 use quorate::codec;
 use quorate::protocol::ProcessId;
 use thiserror::Error;
@@ -43,23 +44,14 @@ pub enum Error {
         expected: Identity,
     },
     /// The cluster file lists a different store for the node.
-    #[error(
-        "this is not the store that the cluster file lists for node {}: use the node's original \
-         directory. If that is lost, leave the node out, because it could help elect a leader \
-         that lacks acknowledged writes. With Raft, run `quorate member replace {}`",
-        .node.0,
-        .node.0
-    )]
+    #[error("{}", replaced(*node, Audience::Command))]
     Replaced {
         /// The node.
         node: ProcessId,
     },
     /// The cluster file's `disks` list, which identifies each node's store, has changed since this
     /// node first ran.
-    #[error(
-        "the cluster file lists different `disks` than when this node first ran: restore the \
-         original file"
-    )]
+    #[error("{}", other_disks(Audience::Command))]
     OtherDisks,
     /// A safety-critical setting differs from the value recorded in the store.
     #[error(
@@ -193,6 +185,15 @@ pub enum Error {
 }
 
 impl Error {
+    /// The message, with advice that the audience can follow.
+    pub(crate) fn text_for(&self, audience: Audience) -> String {
+        match self {
+            Self::Replaced { node } => replaced(*node, audience),
+            Self::OtherDisks => other_disks(audience),
+            other => other.to_string(),
+        }
+    }
+
     /// Whether the node's data is missing or damaged. Such a node must not rejoin its cluster,
     /// because it may have forgotten votes, promises or acknowledged writes.
     pub fn is_data_loss(&self) -> bool {
@@ -206,6 +207,24 @@ impl Error {
                 | Self::Removed
         )
     }
+}
+
+fn replaced(node: ProcessId, audience: Audience) -> String {
+    format!(
+        "this is not the store that {} lists for node {}: use the node's original directory. If \
+         that is lost, leave the node out, because it could help elect a leader that lacks \
+         acknowledged writes. With Raft, {}",
+        audience.description(),
+        node.0,
+        audience.replace(node)
+    )
+}
+
+fn other_disks(audience: Audience) -> String {
+    format!(
+        "{} lists different `disks` than when this node first ran: restore the original file",
+        audience.description()
+    )
 }
 
 fn disk_failure(error: &io::Error) -> String {

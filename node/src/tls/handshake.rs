@@ -14,6 +14,7 @@ use tokio_rustls::{TlsAcceptor, TlsConnector, client, server};
 use super::certificate::{self, defect};
 use super::credentials::{Credentials, any_name};
 use super::{IsRemoved, Mode, Principal, Tls};
+use crate::advice::Audience;
 use crate::environment::{sleep, timeout};
 use crate::locks::lock;
 use crate::network_error::Error;
@@ -129,16 +130,20 @@ impl Tls {
 
     /// Checks that a caller may use plain text. `cluster` is the name in its hello, if it has one.
     /// A denial tells `recover` that this cluster still runs, so another name gets another error.
-    pub(crate) fn admit_plain_text(&self, cluster: Option<&str>) -> Result<(), Error> {
+    pub(crate) fn admit_plain_text(
+        &self,
+        cluster: Option<&str>,
+        audience: Audience,
+    ) -> Result<(), Error> {
         if self.mode() != Mode::Require {
             Ok(())
         } else if cluster.is_some_and(|name| name != self.0.cluster) {
             Err(Error::NotThisCluster)
         } else {
-            Err(Error::denied(
-                "the node requires TLS, but received plain text: use a cluster file with its [tls] \
-                 table",
-            ))
+            Err(Error::denied(format_args!(
+                "the node requires TLS, but received plain text: {}",
+                audience.tls_for_client()
+            )))
         }
     }
 
@@ -216,10 +221,7 @@ fn cause(error: &io::Error) -> Option<&rustls::Error> {
 
 fn explain_dialled(error: io::Error) -> Error {
     match cause(&error) {
-        Some(rustls::Error::InvalidMessage(_)) => Error::denied(
-            "the node does not use TLS: give it and its callers the same [tls] table in the \
-             cluster file",
-        ),
+        Some(rustls::Error::InvalidMessage(_)) => Error::NoTls,
         Some(invalid @ rustls::Error::InvalidCertificate(_)) => {
             Error::denied(format_args!("{OF_NODE} {}", defect(invalid)))
         }

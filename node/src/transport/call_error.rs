@@ -6,9 +6,9 @@ use std::sync::Arc;
 use thiserror::Error;
 
 use super::Error;
-use crate::advice;
+use crate::advice::Audience;
 use crate::backoff::Clue;
-use crate::compatibility::{DENIED, WRONG_STORE};
+use crate::cause::{Cause, CauseKind};
 
 /// The reason why one attempt got no response.
 #[derive(Debug)]
@@ -38,6 +38,7 @@ impl NoAnswer {
             Self::NotConnected(error) => match **error {
                 Error::Network(_) | Error::Silent | Error::Closed => Clue::Unreachable,
                 Error::Denied { .. }
+                | Error::NoTls
                 | Error::Rejected { .. }
                 | Error::OtherApplication { .. }
                 | Error::OtherLayout(_) => Clue::Denied,
@@ -58,27 +59,37 @@ impl NoAnswer {
             Self::Broken | Self::Silent => true,
         }
     }
+
+    /// The cause, with advice that the audience can follow.
+    pub(crate) fn cause_for(&self, audience: Audience) -> Cause {
+        let error = match self {
+            Self::NotConnected(error) => error,
+            Self::Broken => return "the connection was lost before a response arrived".into(),
+            Self::Silent => return "timed out waiting for a response".into(),
+        };
+        let text = error.text_for(audience);
+        let kind = match **error {
+            Error::Denied { .. } | Error::NoTls => CauseKind::Denied,
+            Error::WrongStore { .. } => CauseKind::WrongStore,
+            Error::Rejected { .. } | Error::OtherLayout(_) | Error::Unsendable { .. } => {
+                CauseKind::Other
+            }
+            _ => return format!("cannot connect: {text}").into(),
+        };
+        Cause { kind, text }
+    }
 }
 
 impl Display for NoAnswer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NotConnected(error)
-                if matches!(
-                    **error,
-                    Error::Denied { .. }
-                        | Error::WrongStore { .. }
-                        | Error::Rejected { .. }
-                        | Error::OtherLayout(_)
-                        | Error::Unsendable { .. }
-                ) =>
-            {
-                write!(f, "{error}")
-            }
-            Self::NotConnected(error) => write!(f, "cannot connect: {error}"),
-            Self::Broken => write!(f, "the connection was lost before a response arrived"),
-            Self::Silent => write!(f, "timed out waiting for a response"),
-        }
+        write!(f, "{}", self.cause_for(Audience::Command))
+    }
+}
+
+/// Words the cause for the `quorate` program.
+impl From<NoAnswer> for Cause {
+    fn from(why: NoAnswer) -> Self {
+        why.cause_for(Audience::Command)
     }
 }
 
@@ -93,34 +104,28 @@ pub enum CallError {
     )]
     Unknown {
         /// Why the last attempt failed.
-        why: String,
+        why: Cause,
     },
     /// The request has no effect on the data, for example because it was rejected, was never sent,
     /// or was a read.
     #[error("the request failed and has no effect: {why}")]
     NotDone {
         /// Why the last attempt failed.
-        why: String,
+        why: Cause,
     },
 }
 
 impl CallError {
-    pub(crate) fn new(is_unknown: bool, why: impl Display) -> Self {
-        let why = why.to_string();
+    pub(crate) fn new(is_unknown: bool, why: impl Into<Cause>) -> Self {
+        let why = why.into();
         match is_unknown {
             true => Self::Unknown { why },
             false => Self::NotDone { why },
         }
     }
 
-    pub(crate) fn not_done(why: impl Display) -> Self {
+    pub(crate) fn not_done(why: impl Into<Cause>) -> Self {
         Self::new(false, why)
-    }
-
-    /// The same error, with advice for a user's own cluster.
-    pub(crate) fn for_library(self) -> Self {
-        let is_unknown = matches!(self, Self::Unknown { .. });
-        Self::new(is_unknown, advice::for_library(self.why()))
     }
 
     /// The error for a response that does not match the request. The outcome is unknown.
@@ -131,17 +136,23 @@ impl CallError {
     /// Whether the request was denied because of a rejected certificate, a missing role, or a
     /// mismatch between TLS and plain text. It had no effect, and retrying does not help.
     pub fn is_denied(&self) -> bool {
-        matches!(self, Self::NotDone { why } if why.starts_with(DENIED))
+        matches!(self, Self::NotDone { why } if why.kind == CauseKind::Denied)
     }
 
     /// Whether the request was withheld because the node's store belongs to a different cluster
     /// with the same name.
     pub fn is_wrong_store(&self) -> bool {
-        matches!(self, Self::NotDone { why } if why.starts_with(WRONG_STORE))
+        matches!(self, Self::NotDone { why } if why.kind == CauseKind::WrongStore)
     }
 
     /// Why the last attempt failed.
     pub fn why(&self) -> &str {
+        match self {
+            Self::Unknown { why } | Self::NotDone { why } => why.as_str(),
+        }
+    }
+
+    pub(crate) fn into_cause(self) -> Cause {
         match self {
             Self::Unknown { why } | Self::NotDone { why } => why,
         }

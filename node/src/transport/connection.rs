@@ -19,6 +19,7 @@ use super::meter::{Meter, Metered};
 use super::room::FREE;
 use super::stream;
 use super::{Address, Error, Hello, Outbox, TransportSettings, frame};
+use crate::advice::Audience;
 use crate::compatibility::{APPLICATION, CONTROL, NAME};
 use crate::environment::{Halves, Stream, Writer, now, rarely, timeout};
 use crate::schema::Version;
@@ -123,11 +124,12 @@ impl Connection {
 
     /// Exchanges hellos as the listening side. `check` must [validate](Hello::check) the received
     /// hello, and return the hello to respond with. If `check` fails, the connection is refused,
-    /// and the error is sent to the other side.
+    /// and the error is sent to the other side, worded for `audience`.
     pub(super) async fn answer(
         stream: Stream,
         settings: &TransportSettings,
         tls: Option<&Tls>,
+        audience: Audience,
         check: impl Fn(&Hello, Option<&Principal>) -> Result<Hello, Error>,
     ) -> Result<Self, Error> {
         let answer = async {
@@ -138,7 +140,8 @@ impl Connection {
                 if other.is_none()
                     && let Some(tls) = tls
                 {
-                    tls.admit_plain_text(found.as_ref().ok().map(|it| it.cluster.as_str()))?;
+                    let cluster = found.as_ref().ok().map(|it| it.cluster.as_str());
+                    tls.admit_plain_text(cluster, audience)?;
                 }
                 receiver.other = other.map(Arc::new);
                 let found = found?;
@@ -147,7 +150,7 @@ impl Connection {
             });
             let answer: Answer = match &found {
                 Ok((answer, _)) => Ok(answer.clone()),
-                Err(error) => Err(error.to_string()),
+                Err(error) => Err(error.text_for(audience)),
             };
             sender.write(&first(&answer)?).await?;
             Ok(Self::new(found?.1, (receiver, sender), settings))

@@ -116,7 +116,7 @@ pub(crate) async fn introduce<E>(
                         lock(&not_met).remove(peer);
                     }
                     Err(error) => {
-                        let error = error.to_string();
+                        let error = error.text_for(checks.audience());
                         // Log only when the error changes.
                         if lock(&not_met).get(peer) != Some(&error) {
                             tracing::warn!(peer = peer.0, %address, %error, "handshake with peer failed, retrying");
@@ -198,8 +198,14 @@ async fn answer_all(
         respond_to(found.speaker)
     };
     let answer = async |stream| {
-        let mut connection =
-            Connection::answer(stream, settings, checks.tls.as_ref(), check).await?;
+        let mut connection = Connection::answer(
+            stream,
+            settings,
+            checks.tls.as_ref(),
+            checks.audience(),
+            check,
+        )
+        .await?;
         let Connection {
             hello,
             receiver,

@@ -71,7 +71,7 @@ impl Link {
                 Error::TooOld => self.checks.features.application.is_some(),
                 _ => false,
             };
-            let error = self.checks.reworded(error);
+            let error = error.text_for(self.checks.audience());
             self.close();
             // Log only when the error changes, or a connection has lasted in between.
             if error != told {

@@ -56,9 +56,6 @@ const SHARES: usize = 4;
 /// A client that is silent for this many stall timeouts may lose its slot to a new connection.
 const SILENCES: Tunable = Tunable::new("stall timeouts of a silent client", 3, 3);
 
-const NOT_BOUND: &str = "cannot listen on this node's new address: start the node there, or \
-                         correct the address with `quorate member set-address`";
-
 /// Whether a message that is still arriving keeps its sender alive. It needs half the slowest
 /// supported rate, after one second for TCP's slow start. A slower leader would block a majority
 /// that could serve without it.
@@ -108,8 +105,9 @@ async fn bind_when_moved(checks: &Checks, peers: &Peers, bound: &Address) -> (Li
             Err(error) if reported.as_ref() != Some(&address) => tracing::error!(
                 %address,
                 %error,
-                "{}",
-                checks.reworded(NOT_BOUND)
+                "cannot listen on this node's new address: start the node there, or correct the \
+                 address with {}",
+                checks.audience().set_address()
             ),
             Err(_) => {}
         }
@@ -267,7 +265,7 @@ impl Reception {
     /// Counts and logs a refused connection. Above the rate limit, it logs at debug level.
     fn refuse(&self, from: SocketAddr, error: &Error) {
         count(&self.counters.refused);
-        let error = self.checks.reworded(error);
+        let error = error.text_for(self.checks.audience());
         match self.refusals.allows() {
             Some(unlogged) => tracing::warn!(%from, %error, unlogged, "connection rejected"),
             None => tracing::debug!(%from, %error, "connection rejected"),
@@ -319,11 +317,12 @@ impl Reception {
             respond_to(found, principal)
         };
         let tls = self.checks.tls.as_ref();
+        let audience = self.checks.audience();
         let Connection {
             hello,
             mut receiver,
             mut sender,
-        } = match Connection::answer(stream, &self.settings, tls, check).await {
+        } = match Connection::answer(stream, &self.settings, tls, audience, check).await {
             Ok(connection) => connection,
             // Do not count this as a refusal: TCP health checks reset the connection without
             // sending a hello.

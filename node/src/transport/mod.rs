@@ -69,7 +69,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use quorate::protocol::{ProcessId, ProcessSet};
 
-use crate::advice;
+use crate::advice::Audience;
 use crate::alert::alert;
 use crate::environment::{Levels, spawn_until};
 use crate::locks::lock;
@@ -104,6 +104,7 @@ mod stream;
 mod unusable;
 mod wire;
 
+pub use crate::cause::Cause;
 pub use crate::compatibility::VERSION;
 #[doc(inline)]
 pub use crate::environment::{Accept, Listener};
@@ -265,9 +266,8 @@ pub(crate) struct Checks {
 }
 
 impl Checks {
-    /// The text, with advice that suits the node's operator.
-    fn reworded(&self, text: impl Display) -> String {
-        advice::for_node(self.features.application.is_some(), text)
+    fn audience(&self) -> Audience {
+        Audience::of_cluster(self.features.application.is_some())
     }
 }
 

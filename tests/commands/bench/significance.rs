@@ -6,7 +6,7 @@ use fastrand::Rng;
 
 use self::shipped::{Test, critical_t};
 
-#[path = "../../../node/command/src/command_line/bench/significance.rs"]
+#[path = "../../../node/command/src/bench/significance.rs"]
 mod shipped;
 
 /// The speed, the messages and the syncs of the 16 rows of `--protocol all`.

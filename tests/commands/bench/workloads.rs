@@ -9,7 +9,7 @@ use quorate_test_support::Text;
 
 use super::{Site, json_lines, number};
 
-#[path = "../../../node/command/src/command_line/zipf.rs"]
+#[path = "../../../node/command/src/bench/zipf.rs"]
 mod zipf;
 
 /// Measures 100 ms of an open loop at 1,000 operations per second.

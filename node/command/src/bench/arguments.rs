@@ -13,12 +13,12 @@ use quorate::timing::ROUND_TRIP_MAX;
 use quorate_command::load::{Pacing, free_ports};
 use quorate_node::key_value::VALUE_MAX;
 
-use super::cut::Way;
+use super::partition::Way;
 use super::sweep::Sweep;
-use crate::command_line::config::{Cluster, ObjectArguments, Protocol, TlsSettings};
-use crate::command_line::measurement::Workload;
-use crate::command_line::output::Format;
-use crate::command_line::security;
+use super::workload::Workload;
+use crate::certificates::credentials;
+use crate::config::{Cluster, ObjectArguments, Protocol, TlsSettings};
+use crate::output::Format;
 
 /// The flags of experiments that have their own loads and results.
 const EXPERIMENTS: [&str; 4] = ["cut", "failover", "snapshots", "replacement"];
@@ -133,7 +133,7 @@ pub(crate) struct Arguments {
     /// With --config and TLS: the client's name.
     ///
     /// [default: `identity` in the file]
-    #[arg(long, value_name = "NAME", requires = "config", value_parser = security::client_name)]
+    #[arg(long, value_name = "NAME", requires = "config", value_parser = credentials::client_name)]
     pub(super) identity: Option<String>,
     /// The size of a value in bytes.
     #[arg(long, default_value_t = 256, value_parser = size(0, VALUE_MAX as u64))]

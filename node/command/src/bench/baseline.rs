@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::rows::{Range, Ranges, Row, Series};
 use super::setup::Setup;
-use crate::command_line::data::read_at_most;
+use crate::client::values::read_at_most;
 
 const FORMAT: &str = "quorate-bench-baseline";
 /// Version 2 added each row's `series`, and the speed of the processors.

@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::Result;
 use quorate_node::links::DelayedNetwork;
 
-use crate::command_line::config::Cluster;
+use crate::config::Cluster;
 
 /// The longest delay for which the default timeouts leave room for two round trips.
 const TOLERATED: Duration = Duration::from_millis(20);

@@ -10,10 +10,10 @@ use quorate_node::key_value::{Query, Reply, Session};
 use super::Arguments;
 use super::plan::Plan;
 use super::target::Target;
-use crate::command_line::config::Cluster;
-use crate::command_line::measurement::{Bench, LoadClient, PATIENCE, for_each_key};
-use crate::command_line::output::note;
-use crate::command_line::services::keys::sessions;
+use super::workload::{Bench, LoadClient, PATIENCE, for_each_key};
+use crate::config::Cluster;
+use crate::output::note;
+use crate::services::keys::sessions;
 
 /// Reads the cluster file, and refuses a cluster that the benchmark could not clean up.
 pub(super) fn cluster(arguments: &Arguments, file: &Path) -> Result<Cluster> {

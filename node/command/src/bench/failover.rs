@@ -18,11 +18,11 @@ use super::delay;
 use super::local::{node_file, start};
 use super::runner::{Runner, show_finished};
 use super::target::{Target, title};
-use crate::command_line::config::{Cluster, Protocol};
-use crate::command_line::creation::make;
-use crate::command_line::measurement::PATIENCE;
-use crate::command_line::output::{Format, note, print_json, print_table};
-use crate::command_line::running::Running;
+use super::workload::PATIENCE;
+use crate::cluster::creation::make;
+use crate::cluster::processes::Running;
+use crate::config::{Cluster, Protocol};
+use crate::output::{Format, note, print_json, print_table};
 
 /// The number of failovers of each kind.
 const ROUNDS: usize = 15;

@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 
-use crate::command_line::config::{Cluster, ObjectSettings, Protocol, Reads, Replication};
+use crate::config::{Cluster, ObjectSettings, Protocol, Reads, Replication};
 
 /// A kind of replicated objects: its protocol, and how that is run.
 #[derive(Clone, Copy, Debug)]

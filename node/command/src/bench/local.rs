@@ -10,9 +10,9 @@ use quorate_node::links::DelayedNetwork;
 use super::delay;
 use super::plan::Plan;
 use super::target::Target;
-use crate::command_line::config::Cluster;
-use crate::command_line::creation::make;
-use crate::command_line::running::Running;
+use crate::cluster::creation::make;
+use crate::cluster::processes::Running;
+use crate::config::Cluster;
 
 /// Creates and starts the cluster, measures it, and removes it.
 pub(super) async fn measure(

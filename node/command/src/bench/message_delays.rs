@@ -17,7 +17,7 @@ use quorate::replication::{self, Operation};
 use quorate::three_phase_commit::ThreePhaseCommit;
 use quorate::two_phase_commit::TwoPhaseCommit;
 
-use crate::command_line::config;
+use crate::config;
 
 /// The node that the client contacts, unless it reads from a shard.
 const FIRST: ProcessId = ProcessId(0);

@@ -14,12 +14,11 @@ pub(crate) use self::arguments::Arguments;
 use self::runner::{Interruption, Runner};
 use self::scratch::Scratch;
 use self::target::Target;
-use super::output::{Exit, note};
+use crate::output::{Exit, note};
 
 mod arguments;
 mod baseline;
 mod comparison;
-mod cut;
 mod delay;
 mod existing;
 mod failover;
@@ -27,9 +26,11 @@ mod kinds;
 mod limits;
 mod local;
 mod message_delays;
+mod partition;
 mod plan;
 mod probes;
 mod publish;
+mod recording;
 mod replacement;
 mod report;
 mod results;
@@ -44,6 +45,8 @@ mod summary;
 mod sweep;
 mod target;
 mod warnings;
+pub(crate) mod workload;
+mod zipf;
 
 /// The number of lines of the nodes' log that are shown after a failure.
 const LOG_LINES_SHOWN: usize = 100;
@@ -88,7 +91,7 @@ fn run_in_directory(arguments: &Arguments, runner: &Runner, targets: &[Target]) 
     publish::check_files(arguments)?;
     let cluster = &targets[0].cluster;
     match arguments {
-        Arguments { cut: true, .. } => cut::run(arguments, runner, cluster),
+        Arguments { cut: true, .. } => partition::run(arguments, runner, cluster),
         Arguments { failover: true, .. } => failover::run(arguments, runner, targets),
         Arguments {
             snapshots: true, ..

@@ -4,11 +4,11 @@ use anyhow::Result;
 use quorate_command::load::Sample;
 
 use super::Arguments;
+use super::recording::Recording;
 use super::runner::Runner;
-use crate::command_line::config::Cluster;
-use crate::command_line::measurement::{Bench, Workload};
-use crate::command_line::output::note;
-use crate::command_line::recording::Recording;
+use super::workload::{Bench, Workload};
+use crate::config::Cluster;
+use crate::output::note;
 
 /// The parameters that all measurements of a run share.
 pub(super) struct Plan<'a> {

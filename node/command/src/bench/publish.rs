@@ -17,9 +17,9 @@ use super::rows::Row;
 use super::runner::Runner;
 use super::summary::{self, KEYS, Section};
 use super::{Arguments, report, warnings};
-use crate::command_line::output::{Format, note, print_json, print_line, print_table};
-use crate::command_line::table::{WIDTH, wrap};
-use crate::command_line::whole_file::{self, replaceable, writable};
+use crate::atomic_file::{self, replaceable, writable};
+use crate::output::table::{WIDTH, wrap};
+use crate::output::{Format, note, print_json, print_line, print_table};
 
 /// Fails if a result could not be kept, or would overwrite another file of the run. Changes no file.
 pub(super) fn check_files(arguments: &Arguments) -> Result<()> {
@@ -90,7 +90,7 @@ pub(super) fn all(arguments: &Arguments, runner: &Runner, results: &Results) -> 
             runner,
             &arguments.save_baseline,
             baseline,
-            whole_file::write,
+            atomic_file::write,
         ),
         save(runner, &arguments.report, report, in_place),
         save(runner, &arguments.plot, plot, in_place),

@@ -7,7 +7,7 @@ use anyhow::{Context, Error, Result};
 use bytes::Bytes;
 use quorate_command::history::{End, Operation, Recorder};
 
-use super::whole_file::WholeFile;
+use crate::atomic_file::WholeFile;
 
 /// A history in the making. All clients are in one thread.
 pub(super) struct Recording {

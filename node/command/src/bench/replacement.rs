@@ -20,11 +20,11 @@ use tokio::time::{Instant, sleep};
 use super::Arguments;
 use super::runner::{Runner, show_finished};
 use super::snapshots::{key, write_keys};
-use crate::command_line::config::Cluster;
-use crate::command_line::creation::make;
-use crate::command_line::measurement::PATIENCE;
-use crate::command_line::output::{Format, note, print_json, print_table};
-use crate::command_line::running::Running;
+use super::workload::PATIENCE;
+use crate::cluster::creation::make;
+use crate::cluster::processes::Running;
+use crate::config::Cluster;
+use crate::output::{Format, note, print_json, print_table};
 
 /// The default number of clients.
 const CLIENTS: usize = 8;

@@ -7,15 +7,15 @@ use super::baseline::Baseline;
 use super::comparison::Comparison;
 use super::plan::Plan;
 use super::probes::Probes;
+use super::recording::Recording;
 use super::results::Results;
 use super::rows::Row;
 use super::runner::Runner;
 use super::setup::Setup;
 use super::target::Target;
 use super::{Arguments, existing, local, publish};
-use crate::command_line::config::Cluster;
-use crate::command_line::output::note;
-use crate::command_line::recording::Recording;
+use crate::config::Cluster;
+use crate::output::note;
 
 /// Measures the targets, and publishes the results.
 pub(super) fn run(arguments: &Arguments, runner: &Runner, targets: &[Target]) -> Result<()> {

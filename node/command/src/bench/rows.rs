@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize, Serializer};
 use super::message_delays;
 use super::sweep::milliseconds;
 use super::target::Target;
-use crate::command_line::config::Protocol;
+use crate::config::Protocol;
 
 /// One operation of one target with one number of clients, over all rounds.
 #[derive(Serialize)]

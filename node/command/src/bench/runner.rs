@@ -13,7 +13,7 @@ use signal_hook::low_level::emulate_default_handler;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::Mutex;
 
-use crate::command_line::runtime::{Runtime, single_threaded};
+use crate::runtime::{Runtime, single_threaded};
 
 /// The user has ended the benchmark.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 
-use crate::command_line::output::note;
+use crate::output::note;
 
 /// The file that marks the directory as a benchmark's. It is locked while that benchmark runs.
 const MARK: &str = "quorate-bench.lock";

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Arguments;
 use super::probes::Probes;
-use crate::command_line::config::Cluster;
+use crate::config::Cluster;
 
 /// Names and values in words. Baselines store both, so a changed spelling makes them not comparable.
 pub(super) type Facts = BTreeMap<String, String>;

@@ -16,11 +16,11 @@ use tokio::time::Instant;
 
 use super::Arguments;
 use super::runner::{Runner, show_finished};
-use crate::command_line::config::Cluster;
-use crate::command_line::creation::make;
-use crate::command_line::measurement::{Bench, PATIENCE};
-use crate::command_line::output::{Format, note, print_json, print_table};
-use crate::command_line::running::Running;
+use super::workload::{Bench, PATIENCE};
+use crate::cluster::creation::make;
+use crate::cluster::processes::Running;
+use crate::config::Cluster;
+use crate::output::{Format, note, print_json, print_table};
 
 /// The number of snapshots of each node that are waited for.
 const SNAPSHOTS: f64 = 10.0;

@@ -6,7 +6,7 @@ use super::Arguments;
 use super::comparison::{Comparison, CountChange, NOT_IN_BASELINE};
 use super::results::Results;
 use super::rows::Row;
-use crate::command_line::config::Protocol;
+use crate::config::Protocol;
 
 /// The headings of the columns that identify a row.
 pub(super) const KEYS: [&str; 3] = ["protocol", "operation", "clients"];
@@ -95,11 +95,7 @@ fn figures(arguments: &Arguments, results: &Results) -> Section {
         ]
     };
     let mut section = Section::new("Results", &headings, results, cells).without_empty_columns();
-    section.notes.push(method(
-        arguments,
-        &results.rows,
-        section.headings.contains(&"msgs"),
-    ));
+    section.notes.push(method(arguments, &results.rows));
     section
         .notes
         .extend(results.setup.disk.as_ref().map(disk_limit));
@@ -107,7 +103,7 @@ fn figures(arguments: &Arguments, results: &Results) -> Section {
     section
 }
 
-fn method(arguments: &Arguments, rows: &[Row], has_counts: bool) -> String {
+fn method(arguments: &Arguments, rows: &[Row]) -> String {
     let (time, bytes) = (arguments.seconds(), arguments.value_bytes);
     // A run that has ended early has measured its first row most often, and its last least often.
     let [most, fewest] = [0, rows.len() - 1].map(|index| rows[index].ranges.rounds);
@@ -139,7 +135,10 @@ fn method(arguments: &Arguments, rows: &[Row], has_counts: bool) -> String {
             .map(|it| format!("Keys follow Zipf's distribution ({it}).")),
     );
     sentences.push("Latencies are in milliseconds, and max is the longest in any round.".into());
-    if has_counts {
+    if rows
+        .iter()
+        .any(|row| row.median.messages_per_operation.is_some())
+    {
         sentences
             .push("Messages (msgs) and syncs are per operation, summed over all nodes.".into());
     }

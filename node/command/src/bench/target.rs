@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 use super::Arguments;
 use super::kinds::Kind;
 use super::sweep::Sweep;
-use crate::command_line::config::{Cluster, Protocol};
+use crate::config::{Cluster, Protocol};
 
 /// A cluster to measure.
 pub(super) struct Target {

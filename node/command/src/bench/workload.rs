@@ -11,10 +11,10 @@ use futures_util::FutureExt;
 use futures_util::future::try_join_all;
 use quorate_command::load::{Load, Pacing, Sample};
 
-use super::config::Cluster;
-use super::output::note;
 use super::recording::Recording;
 use super::zipf;
+use crate::config::Cluster;
+use crate::output::note;
 
 /// How long a request may take.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
@@ -85,7 +85,7 @@ pub(crate) struct Bench<'a> {
     pub(crate) workload: &'a Workload,
     /// The beginning of every key of the key-value store.
     pub(crate) prefix: &'a str,
-    pub(crate) recorder: Option<&'a Recording>,
+    pub(super) recorder: Option<&'a Recording>,
     /// Whether an earlier measurement on this cluster has written all objects.
     pub(crate) is_preloaded: bool,
 }

@@ -15,9 +15,9 @@ use rcgen::{
     BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair, KeyUsagePurpose, SanType,
 };
 
-use super::config::Cluster;
-use super::output::quoted;
 use super::private_key;
+use crate::config::Cluster;
+use crate::output::quoted;
 
 /// The file with the authority's private key.
 pub(crate) const KEY: &str = "ca.key";

@@ -7,7 +7,7 @@ use quorate::protocol::ProcessId;
 use quorate_node::tls::{ClientRole, Files, Mode, Principal, Tls};
 
 use super::authority::{self, Authority, DAYS};
-use super::config::{ADMIN, Cluster};
+use crate::config::{ADMIN, Cluster};
 
 /// Parses the name of a client on the command line.
 pub(crate) fn client_name(text: &str) -> Result<String, String> {

@@ -8,10 +8,15 @@ use quorate::protocol::ProcessSet;
 use quorate_node::tls::{self, ClientRole, Files};
 use serde_json::json;
 
-use super::authority::{self, Authority, DAYS};
-use super::config::{Cluster, DEFAULT_FILE};
-use super::output::{Exit, Format, note};
-use super::security::client_name;
+use self::authority::{Authority, DAYS};
+use self::credentials::client_name;
+use crate::config::{Cluster, DEFAULT_FILE};
+use crate::output::{Exit, Format, note};
+
+mod authority;
+pub(crate) mod credentials;
+mod private_key;
+pub(crate) mod renewal;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {

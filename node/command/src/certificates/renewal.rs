@@ -10,7 +10,7 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
-use super::output::note;
+use crate::output::note;
 
 const DAY: Duration = Duration::from_hours(24);
 /// The time before a certificate's expiry at which warnings begin.

@@ -12,9 +12,9 @@ use serde_json::Value;
 use tokio::time::{Instant, sleep};
 
 use super::ClientArguments;
-use super::backup::hex;
-use super::output::{Exit, Format, Rows, note};
-use super::services::keys::ask;
+use crate::output::{Exit, Format, Rows, note};
+use crate::recovery::backup::hex;
+use crate::services::keys::ask;
 
 /// The pause before nodes that cannot be compared yet are asked again.
 const PAUSE: Duration = Duration::from_millis(50);

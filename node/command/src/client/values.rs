@@ -68,7 +68,7 @@ pub(crate) fn read_at_most(input: impl Read, bytes_max: usize) -> io::Result<Opt
 /// Writes a value to a file, as it is.
 pub(crate) fn write(file: &Path, value: &[u8]) -> Result<()> {
     match file == Path::new(STANDARD) {
-        true => super::output::write_all(value),
+        true => crate::output::write_all(value),
         false => user_file::write(file, value, PRIVATE)
             .with_context(|| format!("cannot write {}", file.display())),
     }
@@ -87,7 +87,7 @@ pub(crate) fn argument(argument: OsString, escaped: bool) -> Result<Bytes> {
 
 /// Bytes as text: control characters, backslashes, and all that is no UTF-8 are escaped.
 pub(crate) fn escape(bytes: &[u8]) -> String {
-    super::output::escape_except(bytes, |character| match character {
+    crate::output::escape_except(bytes, |character| match character {
         '\\' => Some("\\\\"),
         '\t' => Some("\\t"),
         '\n' => Some("\\n"),

@@ -9,38 +9,38 @@ use quorate_node::key_value::Backup;
 use quorate_node::small_file::{self, PRIVATE};
 use quorate_node::storage;
 
-use super::claim::{Claim, FILE_NAME, cannot_create};
-use super::config::{Cluster, ObjectArguments, Protocol, TlsSettings};
-use super::output::{Format, note};
-use super::running::data;
-use super::store;
+use super::directory_lock::{Claim, FILE_NAME, cannot_create};
+use super::processes::data;
+use crate::config::{Cluster, ObjectArguments, Protocol, TlsSettings};
+use crate::output::{Format, note};
+use crate::store;
 
 /// Runs a cluster on this machine.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
     /// The protocol of a new cluster [default: raft].
     #[arg(long)]
-    pub(super) protocol: Option<Protocol>,
+    pub(crate) protocol: Option<Protocol>,
     /// 3PC: assume that a node has failed if it does not respond in time.
     #[arg(long)]
-    pub(super) assume_synchronous: bool,
+    pub(crate) assume_synchronous: bool,
     #[command(flatten)]
-    pub(super) objects: ObjectArguments,
+    pub(crate) objects: ObjectArguments,
     /// The number of nodes of a new cluster [default: 3].
     #[arg(long)]
-    pub(super) nodes: Option<u16>,
+    pub(crate) nodes: Option<u16>,
     /// The directory for the cluster file and the nodes' data.
     #[arg(long, default_value = "quorate-data")]
     pub(crate) directory: PathBuf,
     /// The first of consecutive ports; 0 picks free ones [default: 4100].
     #[arg(long)]
-    pub(super) port: Option<u16>,
+    pub(crate) port: Option<u16>,
     /// The bytes that each new node preallocates [default: 128 MiB].
     #[arg(long)]
-    pub(super) room_bytes: Option<u64>,
+    pub(crate) room_bytes: Option<u64>,
     /// Serve Prometheus metrics on the ports after the nodes' own.
     #[arg(long)]
-    pub(super) metrics: bool,
+    pub(crate) metrics: bool,
     /// Require mutual TLS, and create an authority and all certificates.
     #[arg(long)]
     pub(crate) tls: bool,

@@ -18,7 +18,7 @@ use anyhow::{Context, Result, bail};
 use quorate_node::small_file::{self, PRIVATE};
 use quorate_node::storage::{create_directory, is_lost_and_found};
 
-pub(super) const FILE_NAME: &str = "cluster.toml";
+pub(crate) const FILE_NAME: &str = "cluster.toml";
 /// The mark of an empty cluster that is being created.
 const CREATING: &str = "cluster.toml.unfinished";
 /// The mark of a cluster that is being restored or recovered.
@@ -37,7 +37,7 @@ pub(crate) struct Claim {
 
 impl Claim {
     /// Claims `directory` for an empty cluster.
-    pub(super) fn for_creation(directory: &Path) -> Result<Self> {
+    pub(crate) fn for_creation(directory: &Path) -> Result<Self> {
         if let Some(marked) = unfinished_restore(directory) {
             bail!(
                 "a `restore` or `recover` into {} has not finished: repeat that command. To create \
@@ -50,7 +50,7 @@ impl Claim {
     }
 
     /// Claims `directory` for the data in `source`. Call this before reading any of that data.
-    pub(super) fn for_restore(directory: &Path, source: &Path) -> Result<Self> {
+    pub(crate) fn for_restore(directory: &Path, source: &Path) -> Result<Self> {
         // This drops a trailing `/.`, to which nothing can be renamed.
         let directory = &PathBuf::from_iter(directory.components());
         if directory.join(FILE_NAME).exists() {
@@ -115,7 +115,7 @@ impl Claim {
 
     /// Lets `fill` build a cluster in a new workspace, and moves the cluster into its place. `fill`
     /// must write `cluster.toml` last, and atomically.
-    pub(super) fn build<T>(self, fill: impl FnOnce(&Path) -> Result<T>) -> Result<T> {
+    pub(crate) fn build<T>(self, fill: impl FnOnce(&Path) -> Result<T>) -> Result<T> {
         let cannot = || cannot_create(&self.target);
         let workspace = self.create_workspace().with_context(cannot)?;
         let filled = fill(&workspace).inspect_err(|_| {
@@ -161,7 +161,7 @@ impl Claim {
     }
 }
 
-pub(super) fn cannot_create(directory: &Path) -> String {
+pub(crate) fn cannot_create(directory: &Path) -> String {
     format!("cannot create a cluster in {}", directory.display())
 }
 

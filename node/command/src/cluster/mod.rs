@@ -12,15 +12,20 @@ use quorate_node::transport::Roster;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::sleep;
 
-use super::config::{Cluster, DEFAULT_FILE};
-use super::creation::Arguments;
-use super::output::{Exit, Format, note, print_json, quoted};
-use super::renewal::Hangups;
-use super::roster_file::RosterFile;
-use super::running::{Running, data};
-use super::services::{all_answer, is_response};
-use super::store::{self, Data};
-use super::{creation, data_loss, single_threaded};
+use self::creation::Arguments;
+use self::processes::{Running, data};
+use crate::certificates::renewal::Hangups;
+use crate::config::{Cluster, DEFAULT_FILE};
+use crate::members::roster_file::RosterFile;
+use crate::output::{Exit, Format, note, print_json, quoted};
+use crate::recovery::data_loss;
+use crate::runtime::single_threaded;
+use crate::services::{all_answer, is_response};
+use crate::store::{self, Data};
+
+pub(crate) mod creation;
+pub(crate) mod directory_lock;
+pub(crate) mod processes;
 
 /// The shortest time between two notes that the cluster does not serve yet.
 const NOTE_INTERVAL: Duration = Duration::from_secs(1);

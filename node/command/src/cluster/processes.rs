@@ -15,7 +15,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use tokio::process::{Child, ChildStdin, Command};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::output::note;
+use crate::output::note;
 
 /// How long nodes have to stop.
 const STOP: Duration = Duration::from_secs(10);

@@ -1,64 +1,24 @@
-//! The command line.
+//! The syntax of the command line, and the dispatch of each command.
 
 use std::any::TypeId;
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::time::Duration;
 
-use bytes::Bytes;
 use clap::error::ErrorKind;
-use clap::{Arg, ArgAction, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
+use clap::{Arg, ArgAction, CommandFactory, FromArgMatches, Parser, Subcommand};
 use clap_complete::Shell;
-use data::ValueArguments;
-use output::{Exit, Format, note};
 use quorate_node::transport::CallError;
-use runtime::single_threaded;
-use services::{keys, ledger, objects};
 
-mod agreement;
-mod authority;
-mod backup;
-mod bench;
-mod certificate;
-mod check;
-mod claim;
-mod cluster;
-mod config;
-mod convert;
-mod creation;
-mod data;
-mod data_loss;
-mod hints;
-mod host;
-mod last_cluster;
-mod lost_writes;
-mod measurement;
-mod member;
-mod member_start;
-mod metrics;
-mod output;
-mod private_key;
-mod prometheus;
-mod recording;
-mod recover;
-mod relocate;
-mod relocation;
-mod renewal;
-mod roster_file;
-mod running;
-mod runtime;
-mod security;
-mod serve;
-mod services;
-mod setting;
-mod simulate;
-mod store;
-mod survivor;
+use crate::client::values::ValueArguments;
+use crate::client::{self, ClientArguments, KeyArguments, ObjectClientArguments, check};
+use crate::cluster::{self, creation};
+use crate::output::{self, Exit, hints, note};
+use crate::recovery::{backup, convert, recover};
+use crate::services::{keys, ledger, objects};
+use crate::{bench, certificates, members, serve, simulate};
+
 mod switches;
-mod table;
-mod whole_file;
-mod zipf;
 
 /// Run and query clusters of model-checked protocols.
 ///
@@ -295,7 +255,7 @@ enum Command {
         client: ClientArguments,
     },
     /// Measure throughput and latency, and compare protocols.
-    #[command(after_long_help = include_str!("bench/notes.txt"))]
+    #[command(after_long_help = include_str!("../bench/notes.txt"))]
     Bench(Box<bench::Arguments>),
     /// Test whole nodes under simulated faults, reproducibly.
     ///
@@ -316,12 +276,12 @@ enum Command {
     /// A change can be repeated safely. It exits with 4 if it is refused.
     Member {
         #[command(subcommand)]
-        command: member::Command,
+        command: members::Command,
     },
     /// Issue or revoke the certificates of a cluster.
     Certificate {
         #[command(subcommand)]
-        command: certificate::Command,
+        command: certificates::Command,
     },
     /// Print the status of each node.
     ///
@@ -341,69 +301,6 @@ enum Command {
         /// The shell.
         shell: Shell,
     },
-}
-
-/// How a client reaches the cluster.
-#[derive(Args, Clone, Debug)]
-struct ClientArguments {
-    /// The cluster file, as written by `quorate cluster`.
-    #[arg(long, default_value = config::DEFAULT_FILE)]
-    config: PathBuf,
-    /// With TLS: the client's name [default: `identity` in the file].
-    #[arg(long, value_name = "NAME", value_parser = security::client_name)]
-    identity: Option<String>,
-    /// The total timeout in seconds, including retries.
-    #[arg(long, default_value = "10", value_parser = seconds)]
-    timeout: Duration,
-    /// The output format.
-    #[arg(long, default_value = "text")]
-    format: Format,
-}
-
-/// The arguments of a client of keys with values.
-#[derive(Args, Clone, Debug)]
-struct KeyArguments {
-    #[command(flatten)]
-    client: ClientArguments,
-    /// Use the escapes of `range` in keys and values: \xNN, \t, \n, \\.
-    #[arg(long)]
-    escaped: bool,
-}
-
-impl KeyArguments {
-    /// The bytes of a key or value.
-    fn read(&self, argument: OsString) -> anyhow::Result<Bytes> {
-        data::argument(argument, self.escaped)
-    }
-
-    /// A value, as it is printed.
-    fn text(&self, value: &[u8]) -> Vec<u8> {
-        match self.escaped {
-            true => data::escape(value).into_bytes(),
-            false => value.to_vec(),
-        }
-    }
-}
-
-/// How a client of replicated objects reaches the cluster.
-#[derive(Args, Clone, Debug)]
-struct ObjectClientArguments {
-    #[command(flatten)]
-    client: ClientArguments,
-    /// The node to contact [default: 0, or any node with ABD].
-    ///
-    /// Weak guarantees apply only to a client that stays with one node.
-    #[arg(long)]
-    node: Option<u16>,
-}
-
-fn seconds(text: &str) -> Result<Duration, String> {
-    let seconds = text.parse().map_err(|_| "expected a number of seconds")?;
-    // Much more could not be added to the time of day.
-    match (0.0..=1e9).contains(&seconds) {
-        true => Ok(Duration::from_secs_f64(seconds)),
-        false => Err("expected 0 to 1000000000 seconds".to_owned()),
-    }
 }
 
 fn parser() -> clap::Command {
@@ -547,9 +444,9 @@ pub(crate) fn run() -> ExitCode {
             client,
         } => objects::count(&client, name, number),
         Command::TransferLeadership { to, client } => keys::transfer_leadership(&client, to),
-        Command::Member { command } => member::run(command),
-        Command::Certificate { command } => certificate::run(&command),
-        Command::Status { client } => status(&client),
+        Command::Member { command } => members::run(command),
+        Command::Certificate { command } => certificates::run(&command),
+        Command::Status { client } => client::status(&client),
         Command::Completions { shell } => completions(shell),
     };
     let exit = result.unwrap_or_else(|error| {
@@ -562,15 +459,6 @@ pub(crate) fn run() -> ExitCode {
         }
     });
     exit.into()
-}
-
-/// Prints how each node of a cluster is, whatever it runs.
-fn status(arguments: &ClientArguments) -> anyhow::Result<Exit> {
-    let mut cluster = config::Cluster::read(&arguments.config)?;
-    cluster.load_client(&arguments.config, arguments.identity.as_deref())?;
-    let exit = cluster.service().status(&cluster, arguments)?;
-    cluster.credentials.iter().for_each(renewal::warn_of_expiry);
-    Ok(exit)
 }
 
 fn completions(shell: Shell) -> anyhow::Result<Exit> {

@@ -17,6 +17,9 @@ use quorate_node::transport::{Address, Roster, TransportSettings};
 use serde::de::{DeserializeOwned, IntoDeserializer};
 use serde::{Deserialize, Deserializer, Serialize};
 
+pub(crate) mod saved_settings;
+pub(crate) mod validation;
+
 /// The cluster file that commands use without `--config`.
 pub(crate) const DEFAULT_FILE: &str = "quorate-data/cluster.toml";
 /// The default directory of the certificates, beside the cluster file.

@@ -8,7 +8,7 @@ use anyhow::{Context, Result};
 use quorate_node::small_file::{self, PUBLIC};
 use quorate_node::tls::Tls;
 
-use super::config::Cluster;
+use super::Cluster;
 
 const FILE_NAME: &str = "last-cluster.toml";
 

@@ -10,10 +10,15 @@ use quorate_node::transport::{Address, CallError};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
-use super::config::Cluster;
-use super::output::{Exit, Rows, note};
-use super::roster_file::RosterFile;
-use super::{ClientArguments, hints, relocate, single_threaded};
+use self::roster_file::RosterFile;
+use crate::client::ClientArguments;
+use crate::config::Cluster;
+use crate::output::{Exit, Rows, hints, note};
+use crate::runtime::single_threaded;
+
+mod relocate;
+pub(crate) mod relocation_file;
+pub(crate) mod roster_file;
 
 /// The time between two requests for the progress of a change.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -177,7 +182,7 @@ impl Operator {
         loop {
             let overview = self.client.overview().await;
             let overview = overview.map_err(|error| CallError::Unknown {
-                why: format!("{}; repeat the command to continue", error.why()),
+                why: format!("{}; repeat the command to continue", error.why()).into(),
             })?;
             let (is_done, text) = describe(&change, node, &overview)?;
             if is_done || !waits {

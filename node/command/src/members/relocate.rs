@@ -10,10 +10,11 @@ use quorate_node::key_value::PROTOCOL;
 use quorate_node::storage::{self, Store};
 use quorate_node::transport::{Address, Roster};
 
-use super::config::{Cluster, Protocol};
-use super::output::{Exit, print_line};
+use super::relocation_file;
 use super::roster_file::RosterFile;
-use super::{last_cluster, relocation, store};
+use crate::config::{Cluster, Protocol, saved_settings};
+use crate::output::{Exit, print_line};
+use crate::store;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
@@ -69,7 +70,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
     let stored = Roster::stored(&store)?;
     let before = match &stored {
         Some(stored) => Some(stored.clone()),
-        None => last_cluster::read(directory)?.as_ref().map(listed),
+        None => saved_settings::read(directory)?.as_ref().map(listed),
     };
     let known = [Some(listed(&cluster)), cluster.roster.clone(), stored];
     let known = known.into_iter().flatten().max_by_key(|it| it.version);
@@ -94,8 +95,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
         moved.check_address(&member.address, except, cluster.allows_remote_nodes())?;
     }
     RosterFile::beside(&arguments.config, &cluster).relocate(&moved)?;
-    relocation::write(directory, relocation, None)?;
-    last_cluster::keep(directory, &cluster)?;
+    relocation_file::write(directory, relocation, None)?;
+    saved_settings::keep(directory, &cluster)?;
     store.close()?;
     for (node, address) in addresses(&moved) {
         print_line(format!("node {} is at {address}", node.0))?;

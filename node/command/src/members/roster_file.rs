@@ -17,8 +17,8 @@ use quorate_node::storage::Disks;
 use quorate_node::transport::{Address, Roster};
 use serde::{Deserialize, Serialize};
 
-use super::config::{Cluster, Protocol};
-use super::output::note;
+use crate::config::{Cluster, Protocol};
+use crate::output::note;
 
 /// The version of the format. Version 1 has neither `version` nor `addresses`, and its readers
 /// ignore both.

@@ -30,7 +30,7 @@ pub(crate) fn quoted(argument: impl AsRef<OsStr>) -> String {
 }
 
 /// Remembers which cluster the command line selects.
-pub(super) fn select(syntax: Command, matches: &ArgMatches) {
+pub(crate) fn select(syntax: Command, matches: &ArgMatches) {
     let (mut name, mut flags) = ("", matches);
     while let Some(inner) = flags.subcommand() {
         (name, flags) = inner;
@@ -50,12 +50,12 @@ pub(super) fn select(syntax: Command, matches: &ArgMatches) {
 }
 
 /// Completes the commands in a message.
-pub(super) fn complete(message: &str) -> String {
+pub(crate) fn complete(message: &str) -> String {
     complete_with(message, |flags| flags)
 }
 
 /// Completes the commands in the strings of a JSON text.
-pub(super) fn complete_json(json: &str) -> String {
+pub(crate) fn complete_json(json: &str) -> String {
     complete_with(json, |flags| {
         let string = serde_json::Value::from(flags).to_string();
         string[1..string.len() - 1].to_owned()

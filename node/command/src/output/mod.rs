@@ -13,9 +13,11 @@ use quorate_node::transport::CallError;
 use serde::Serialize;
 use serde_json::{Map, Value};
 
-use super::hints;
-pub(crate) use super::hints::quoted;
-use super::table::{WIDTH, layout, wrap};
+pub(crate) use self::hints::quoted;
+use self::table::{WIDTH, layout, wrap};
+
+pub(crate) mod hints;
+pub(crate) mod table;
 
 /// The format of results.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, clap::ValueEnum)]

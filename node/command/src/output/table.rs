@@ -4,7 +4,7 @@ use comfy_table::{Cell, CellAlignment, Row, Table, presets};
 use textwrap::{Options, WordSplitter};
 
 /// The maximum width of a line. Only a word that is too long by itself can exceed it.
-pub(super) const WIDTH: usize = 80;
+pub(crate) const WIDTH: usize = 80;
 /// The space between two columns.
 const GAP: usize = 2;
 /// Cells up to this width never wrap.
@@ -45,7 +45,7 @@ impl<'a> Column<'a> {
 
 /// Lays out the contents of a table within [`WIDTH`] columns. A table that is too wide is split
 /// into several, and each of them repeats the first `keys` columns.
-pub(super) fn layout(table: &Table, keys: usize) -> String {
+pub(crate) fn layout(table: &Table, keys: usize) -> String {
     let texts = |row: &Row| Vec::from_iter(row.cell_iter().map(Cell::content));
     let headings = table.header().map(texts).unwrap_or_default();
     let rows: Vec<_> = table.row_iter().map(texts).collect();
@@ -106,7 +106,7 @@ fn render(mut columns: Vec<Column<'_>>, rows: usize) -> String {
 }
 
 /// Breaks a text at spaces into lines of at most `width` characters.
-pub(super) fn wrap(text: &str, width: usize) -> Vec<String> {
+pub(crate) fn wrap(text: &str, width: usize) -> Vec<String> {
     let options = Options::new(width)
         .break_words(false)
         .word_splitter(WordSplitter::NoHyphenation);

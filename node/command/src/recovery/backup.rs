@@ -18,13 +18,14 @@ use signal_hook::consts::SIGHUP;
 use tokio::task::spawn_blocking;
 use tokio_util::sync::CancellationToken;
 
-use super::data::STANDARD;
-use super::host::stop_at_signal;
-use super::output::{Exit, Format, note};
-use super::runtime::single_threaded;
-use super::services::keys::ask;
-use super::whole_file::Unfinished;
-use super::{ClientArguments, lost_writes, survivor};
+use super::{lost_writes, stopped_node};
+use crate::atomic_file::Unfinished;
+use crate::client::ClientArguments;
+use crate::client::values::STANDARD;
+use crate::output::{Exit, Format, note};
+use crate::runtime::single_threaded;
+use crate::serve::host::stop_at_signal;
+use crate::services::keys::ask;
 
 /// Writes the keys and values to a file, as they are at one index. They come from the running
 /// cluster, or `from` a stopped node's directory.
@@ -63,7 +64,7 @@ pub(crate) fn backup(
 }
 
 fn read_stopped(directory: &Path, accepts_lost_writes: bool) -> Result<Backup> {
-    let survivor = survivor::read(directory)?;
+    let survivor = stopped_node::read(directory)?;
     if !accepts_lost_writes {
         lost_writes::check_backup(&survivor, directory)?;
     }
@@ -209,7 +210,7 @@ fn check_vacant(path: &Path) -> Result<()> {
 }
 
 /// Fails if there is no such file. Reads nothing, because the file may be a pipe.
-pub(super) fn check_present(file: &Path) -> Result<()> {
+pub(crate) fn check_present(file: &Path) -> Result<()> {
     if file != Path::new(STANDARD) {
         let found = file.metadata();
         found.with_context(|| format!("cannot read {}", file.display()))?;
@@ -217,7 +218,7 @@ pub(super) fn check_present(file: &Path) -> Result<()> {
     Ok(())
 }
 
-pub(super) fn read(file: &Path) -> Result<Backup> {
+pub(crate) fn read(file: &Path) -> Result<Backup> {
     if file == Path::new(STANDARD) {
         return Backup::read(&mut io::stdin().lock()).context("cannot read standard input");
     }
@@ -227,7 +228,7 @@ pub(super) fn read(file: &Path) -> Result<Backup> {
 }
 
 /// The summary of a backup, as text and as JSON.
-pub(super) fn summary(backup: &BackupHeader) -> (String, Value) {
+pub(crate) fn summary(backup: &BackupHeader) -> (String, Value) {
     let Summary { index, keys, hash } = backup.summary;
     let (cluster, hash) = (&backup.cluster, hex(hash));
     let text = format!("keys: {keys}; index: {index}; hash: {hash}; cluster: {cluster}");
@@ -235,6 +236,6 @@ pub(super) fn summary(backup: &BackupHeader) -> (String, Value) {
     (text, json)
 }
 
-pub(super) fn hex(hash: u64) -> String {
+pub(crate) fn hex(hash: u64) -> String {
     format!("{hash:016x}")
 }

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use anyhow::{Result, anyhow};
 use quorate_node::storage::Store;
 
-use super::config::room_bytes;
-use super::output::{Exit, print_line};
+use crate::config::room_bytes;
+use crate::output::{Exit, print_line};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {

@@ -5,8 +5,8 @@ use std::path::Path;
 use anyhow::{Error, anyhow};
 use quorate_node::storage::{self, CONTRADICTED_FILE_NAME, Contradiction, MARK_FILE_NAME, Store};
 
-use super::config::{Cluster, Protocol};
-use super::output::quoted;
+use crate::config::{Cluster, Protocol};
+use crate::output::quoted;
 
 /// Whether the cluster can still serve some requests after it has lost this many nodes.
 pub(crate) fn serves_without(cluster: &Cluster, lost: usize) -> bool {

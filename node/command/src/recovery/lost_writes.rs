@@ -11,10 +11,12 @@ use quorate_node::key_value::{MULTI_PAXOS, Survivor};
 use quorate_node::storage::{self, Contradiction, FILE_NAME, LOG_FILE_NAME, Store};
 use quorate_node::transport::Roster;
 
-use super::config::Cluster;
-use super::output::quoted;
-use super::services::is_response;
-use super::{last_cluster, single_threaded, store, survivor};
+use super::stopped_node;
+use crate::config::{Cluster, saved_settings};
+use crate::output::quoted;
+use crate::runtime::single_threaded;
+use crate::services::is_response;
+use crate::store;
 
 /// How long an old node has to respond. A lost machine delays the recovery by this time.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -70,7 +72,7 @@ impl Stores {
             BTreeSet::new()
         });
         for path in stores {
-            let kept = last_cluster::read(&path).ok().flatten();
+            let kept = saved_settings::read(&path).ok().flatten();
             match Survivor::peek(&path) {
                 Ok(other) if may_have_more(&other, survivor) => {
                     // Only this direction is advised, so that the advice cannot lead in a circle.
@@ -111,7 +113,7 @@ impl Stores {
                 Err(error) => found.later.push(format!(
                     "{} may have writes that node {node} lacks, but cannot be read: {}",
                     path.display(),
-                    survivor::explain(&error, &path)
+                    stopped_node::explain(&error, &path)
                 )),
             }
         }

@@ -6,10 +6,11 @@ use anyhow::{Result, bail};
 use quorate_node::key_value::{Backup, MULTI_PAXOS};
 use serde_json::json;
 
-use super::claim::Claim;
-use super::config::{Cluster, DEFAULT_FILE, Protocol};
-use super::output::{Exit, note, quoted};
-use super::{backup, creation, last_cluster, lost_writes, survivor};
+use super::{backup, lost_writes, stopped_node};
+use crate::cluster::creation;
+use crate::cluster::directory_lock::Claim;
+use crate::config::{Cluster, DEFAULT_FILE, Protocol, saved_settings};
+use crate::output::{Exit, note, quoted};
 
 /// The flags of a cluster that replaces another.
 #[derive(Debug, clap::Args)]
@@ -114,12 +115,12 @@ pub(crate) fn recover(
     accepts_lost_writes: bool,
 ) -> Result<Exit> {
     let given = arguments.given_settings()?;
-    survivor::check_present(from)?;
+    stopped_node::check_present(from)?;
     let claim = creation::claim(&arguments.cluster, from)?;
-    let mut survivor = survivor::read(from)?;
+    let mut survivor = stopped_node::read(from)?;
     let found = [
         Ok(given.clone()),
-        last_cluster::read(from),
+        saved_settings::read(from),
         read_if_present(&from.join("../cluster.toml")),
     ];
     let own = of_cluster(&survivor.backup.cluster, found);

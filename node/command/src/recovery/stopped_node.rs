@@ -7,7 +7,7 @@ use quorate_node::key_value::{MULTI_PAXOS, Survivor};
 use quorate_node::storage::{self, FILE_NAME, LOG_FILE_NAME, MARK_FILE_NAME};
 
 use super::data_loss::describe_gap;
-use super::output::note;
+use crate::output::note;
 
 /// Fails if a directory has no file of a store.
 pub(crate) fn check_present(directory: &Path) -> Result<()> {

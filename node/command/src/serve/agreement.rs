@@ -5,7 +5,7 @@ use quorate::protocol::ProcessId;
 use quorate_node::storage::FixedSettings;
 use quorate_node::transport::Agreement;
 
-use super::config::{Cluster, Protocol};
+use crate::config::{Cluster, Protocol};
 
 /// The node that is the primary of primary-backup replication.
 const PRIMARY: ProcessId = ProcessId(0);

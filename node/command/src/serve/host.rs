@@ -19,9 +19,12 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::task::spawn_blocking;
 use tokio_util::sync::CancellationToken;
 
-use super::config::Cluster;
-use super::roster_file::RosterFile;
-use super::{agreement, data_loss, last_cluster, member_start, relocation, store};
+use super::{agreement, startup};
+use crate::config::{Cluster, saved_settings};
+use crate::members::relocation_file;
+use crate::members::roster_file::RosterFile;
+use crate::recovery::data_loss;
+use crate::store;
 
 /// The place of a node: its flags, its cluster, and its socket.
 pub(crate) struct Host<'a> {
@@ -81,7 +84,9 @@ impl Host<'_> {
         let assembled = key_value::assemble(self.site(store)?, settings).await;
         if let Some(peers) = assembled.as_ref().ok().and_then(Assembly::members) {
             let (peers, directory) = (peers.clone(), self.directory.to_owned());
-            tokio::spawn(relocation::note_completion(relocation, peers, directory));
+            tokio::spawn(relocation_file::note_completion(
+                relocation, peers, directory,
+            ));
         }
         self.serve(assembled.map(Server::raft)).await
     }
@@ -122,7 +127,7 @@ impl Host<'_> {
 
     async fn serve(self, assembled: Result<Server, runtime::Error>) -> Result<()> {
         let (me, node) = (self.me, assembled.map_err(|error| self.explain(error))?);
-        last_cluster::keep(self.directory, self.cluster)?;
+        saved_settings::keep(self.directory, self.cluster)?;
         let stop = CancellationToken::new();
         tokio::spawn(stop_at_signal(stop.clone()).context("cannot handle SIGINT and SIGTERM")?);
         if self.stops_at_end_of_input {
@@ -167,7 +172,7 @@ impl Host<'_> {
         if self.is_new {
             return store::create(cluster, self.handshake, self.me, directory);
         }
-        member_start::open_store(
+        startup::open_store(
             cluster,
             self.handshake,
             self.me,
@@ -232,7 +237,7 @@ async fn stop_at_removal(peers: Peers, me: ProcessId, stop: CancellationToken) {
 }
 
 /// Handles SIGINT and SIGTERM from now on, even before the result is polled.
-pub(super) fn stop_at_signal(stop: CancellationToken) -> io::Result<impl Future<Output = ()>> {
+pub(crate) fn stop_at_signal(stop: CancellationToken) -> io::Result<impl Future<Output = ()>> {
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut terminate = signal(SignalKind::terminate())?;
     Ok(async move {

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
+use ::metrics::counter;
 use anyhow::{Context, Result, bail};
-use metrics::counter;
 use quorate::protocol::ProcessId;
 use quorate_node::runtime::Readiness;
 use quorate_node::transport::Address;
@@ -15,14 +15,19 @@ use tokio::time::sleep;
 use tracing_appender::non_blocking::{ErrorCounter, NonBlockingBuilder};
 use tracing_subscriber::EnvFilter;
 
-use super::config::{Cluster, Protocol};
-use super::host::Host;
-use super::member_start::Start;
-use super::output::Exit;
-use super::renewal::Hangups;
-use super::roster_file::RosterFile;
-use super::{agreement, hints, prometheus};
-use crate::command_line::single_threaded;
+use self::host::Host;
+use self::startup::Start;
+use crate::certificates::renewal::Hangups;
+use crate::config::{Cluster, Protocol};
+use crate::members::roster_file::RosterFile;
+use crate::output::{Exit, hints};
+use crate::runtime::single_threaded;
+
+mod agreement;
+pub(crate) mod host;
+mod metrics;
+mod prometheus;
+mod startup;
 
 /// The lines of the log that may wait to be written. If there are more, they are dropped.
 const LOG_LINES_MAX: usize = 1 << 12;

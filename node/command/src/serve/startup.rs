@@ -8,9 +8,11 @@ use quorate_node::key_value::{Located, StartError, Startup};
 use quorate_node::storage::{self, Store};
 use quorate_node::transport::{Address, Listener, listen};
 
-use super::config::Cluster;
-use super::roster_file::{RosterFile, check_nodes};
-use super::{data_loss, last_cluster, relocation, store};
+use crate::config::{Cluster, saved_settings};
+use crate::members::relocation_file;
+use crate::members::roster_file::{RosterFile, check_nodes};
+use crate::recovery::data_loss;
+use crate::store;
 
 /// A node that is being started.
 #[derive(Clone, Copy, Debug)]
@@ -33,10 +35,10 @@ impl<'a> Start<'a> {
     pub(crate) async fn open(self, may_join: bool) -> Result<Located> {
         let (startup, explain) = (self.startup(), |error| self.explain(error));
         let (store, roster) = startup.open(may_join).await.map_err(explain)?;
-        let relocation = relocation::read(self.directory, roster.version)?;
+        let relocation = relocation_file::read(self.directory, roster.version)?;
         let member = startup.locate(store, roster, relocation).map_err(explain)?;
         let newest = member.newest_roster();
-        if let Some(last) = last_cluster::read(self.directory)?.filter(|_| newest.version > 0) {
+        if let Some(last) = saved_settings::read(self.directory)?.filter(|_| newest.version > 0) {
             check_nodes(
                 &self.cluster.nodes,
                 &last.nodes.into_iter().collect(),

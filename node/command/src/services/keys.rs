@@ -17,15 +17,17 @@ use quorate_node::transport::CallError;
 use serde_json::Value;
 
 use super::{SERVES_WITHIN, Service, disk};
-use crate::command_line::config::{Cluster, Protocol};
-use crate::command_line::data::{self, ValueArguments};
-use crate::command_line::host::Host;
-use crate::command_line::measurement::{Bench, LoadClient, PATIENCE, for_each_key};
-use crate::command_line::output::{
+use crate::bench::workload::{Bench, LoadClient, PATIENCE, for_each_key};
+use crate::client::values::{self, ValueArguments};
+use crate::client::{ClientArguments, KeyArguments};
+use crate::config::validation::WrongSetting;
+use crate::config::{Cluster, Protocol};
+use crate::output::{
     Exit, Format, Rows, note, note_verbatim, print_json, print_line, quoted, write_all,
 };
-use crate::command_line::setting::WrongSetting;
-use crate::command_line::{ClientArguments, KeyArguments, services, single_threaded};
+use crate::runtime::single_threaded;
+use crate::serve::host::Host;
+use crate::services;
 
 /// The default number of keys under load.
 const KEYS: u64 = 10_000;
@@ -145,11 +147,11 @@ pub(crate) fn get(arguments: &KeyArguments, key: OsString, to: Option<PathBuf>) 
         let value = client.get(key).await?;
         match (value, to) {
             (Some(value), Some(file)) => {
-                data::write(&file, &value)?;
+                values::write(&file, &value)?;
                 Ok(Exit::Done)
             }
             (Some(value), None) => {
-                let json = data::object([("value", &value[..])]);
+                let json = values::object([("value", &value[..])]);
                 arguments
                     .client
                     .format
@@ -214,9 +216,9 @@ pub(crate) fn range(
         pages.release().await;
         printed?;
         if let Some(rest) = rest {
-            let mut bounds = quoted(data::escape(&rest));
+            let mut bounds = quoted(values::escape(&rest));
             if let Some(to) = &to {
-                bounds += &format!(" {}", quoted(data::escape(to)));
+                bounds += &format!(" {}", quoted(values::escape(to)));
             }
             note_verbatim(format_args!(
                 "quorate: more keys follow; continue the range with --escaped -- {bounds}"
@@ -239,13 +241,14 @@ fn print_pairs(format: Format, pairs: &[(Bytes, Bytes)]) -> Result<()> {
         Format::Text => {
             let mut lines = String::new();
             for (key, value) in pairs {
-                lines.extend([&data::escape(key), "\t", &data::escape(value), "\n"]);
+                lines.extend([&values::escape(key), "\t", &values::escape(value), "\n"]);
             }
             write_all(lines.as_bytes())
         }
         Format::Json => {
-            let object =
-                |(key, value): &(Bytes, Bytes)| data::object([("key", &key[..]), ("value", value)]);
+            let object = |(key, value): &(Bytes, Bytes)| {
+                values::object([("key", &key[..]), ("value", value)])
+            };
             print_json(&Vec::from_iter(pairs.iter().map(object)))
         }
     }

@@ -20,12 +20,14 @@ use quorate_servers::Server;
 use serde_json::{Value, json};
 
 use super::{SERVES_WITHIN, Service, all_answer, disk};
-use crate::command_line::config::{Cluster, CommitSettings};
-use crate::command_line::host::Host;
-use crate::command_line::measurement::{Bench, PATIENCE, for_each_key};
-use crate::command_line::output::{Exit, Format, Rows, note, print_json};
-use crate::command_line::setting::{WrongSetting, expect, expect_positive};
-use crate::command_line::{ClientArguments, services, single_threaded};
+use crate::bench::workload::{Bench, PATIENCE, for_each_key};
+use crate::client::ClientArguments;
+use crate::config::validation::{WrongSetting, expect, expect_positive};
+use crate::config::{Cluster, CommitSettings};
+use crate::output::{Exit, Format, Rows, note, print_json};
+use crate::runtime::single_threaded;
+use crate::serve::host::Host;
+use crate::services;
 
 /// The service, by its protocol of atomic commit.
 #[derive(Clone, Copy, Eq, PartialEq)]
@@ -148,7 +150,7 @@ impl services::Client for Arc<Client> {
             match balances.iter().all(|balance| *balance == balances[0]) {
                 true => Ok(u64::try_from(balances[0]).ok()),
                 false => Err(CallError::NotDone {
-                    why: "a transaction has been applied at only some of the shards".to_owned(),
+                    why: "a transaction has been applied at only some of the shards".into(),
                 }),
             }
         })
@@ -443,21 +445,30 @@ impl Purse {
         Self { client, accounts }
     }
 
-    /// Changes the first by so much, and each other one.
-    async fn transfer(&self, first: i64, others: i64) -> Result<(), CallError> {
+    /// Changes the first account by `first`, and each other one by `others`.
+    fn changes(&self, first: i64, others: i64) -> Vec<Change> {
         let by = std::iter::once(first).chain(std::iter::repeat(others));
         let accounts = self.accounts.iter().cloned().zip(by);
-        let changes = accounts.map(|(account, by)| Change { account, by });
-        self.client.transfer(changes.collect()).await
+        accounts
+            .map(|(account, by)| Change { account, by })
+            .collect()
+    }
+
+    async fn transfer(&self, first: i64, others: i64) -> Result<(), CallError> {
+        self.client.transfer(self.changes(first, others)).await
     }
 
     /// Requests a transfer that must be declined for insufficient funds.
     async fn overdraw(&self) -> Result<()> {
         let account = self.accounts[0].clone();
-        let expected = Obstacle::Insufficient { account }.to_string();
-        match self.transfer(-(1 << 60), 1).await {
-            Err(CallError::NotDone { why }) if why == expected => Ok(()),
-            Err(other) => Err(other.into()),
+        let expected = Some(Obstacle::Insufficient { account });
+        match self
+            .client
+            .try_transfer(self.changes(-(1 << 60), 1))
+            .await?
+        {
+            Err(aborted) if aborted.obstacle == expected => Ok(()),
+            Err(aborted) => Err(CallError::from(aborted).into()),
             Ok(()) => bail!("an overdraft was not declined"),
         }
     }

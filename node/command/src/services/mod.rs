@@ -17,15 +17,14 @@ use quorate_node::transport::CallError;
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
 
-use super::ClientArguments;
-use super::config::{Cluster, ObjectKind, Protocol, RaftSettings};
-use super::data::read_at_most;
-use super::host::Host;
-use super::measurement::Bench;
-use super::roster_file::RosterFile;
-use super::setting::{WrongSetting, expect, expect_positive};
-use crate::command_line::data;
-use crate::command_line::output::{Exit, Format, note};
+use crate::bench::workload::Bench;
+use crate::client::values::read_at_most;
+use crate::client::{ClientArguments, values};
+use crate::config::validation::{WrongSetting, expect, expect_positive};
+use crate::config::{Cluster, ObjectKind, Protocol, RaftSettings};
+use crate::members::roster_file::RosterFile;
+use crate::output::{Exit, Format, note};
+use crate::serve::host::Host;
 
 pub(crate) mod keys;
 pub(crate) mod ledger;
@@ -96,7 +95,7 @@ fn number(value: &Bytes) -> Result<u64, CallError> {
         .ok()
         .and_then(|text| text.parse().ok());
     number.ok_or_else(|| CallError::NotDone {
-        why: "the object does not hold a number".to_owned(),
+        why: "the object does not hold a number".into(),
     })
 }
 
@@ -116,7 +115,7 @@ fn print_register(format: Format, value: Option<Bytes>) -> Result<Exit> {
         note("quorate: the register has not been written");
         return Ok(Exit::Absent);
     };
-    format.print(&value, data::object([("value", &value[..])]))?;
+    format.print(&value, values::object([("value", &value[..])]))?;
     Ok(Exit::Done)
 }
 
@@ -274,12 +273,12 @@ impl Cluster {
 const SERVES_WITHIN: Duration = Duration::from_secs(60);
 
 /// A denial shows that a node runs, so `quorate cluster` also starts with a revoked identity.
-pub(super) fn is_response<T>(result: Result<T, CallError>) -> bool {
+pub(crate) fn is_response<T>(result: Result<T, CallError>) -> bool {
     result.map_or_else(|error| error.is_denied(), |_| true)
 }
 
 /// Waits until each voter but the `lost` ones answers, or for too long: then it returns false.
-pub(super) async fn all_answer(
+pub(crate) async fn all_answer(
     cluster: &Cluster,
     lost: &[u16],
     answers: impl AsyncFn(ProcessId) -> bool,

@@ -30,13 +30,15 @@ use quorate_servers::Server;
 use tokio::time::{Instant, sleep};
 
 use super::{SERVES_WITHIN, Service, all_answer, disk, print_register, registers};
-use crate::command_line::config::{Cluster, ObjectSettings, Protocol, Reads, Replication};
-use crate::command_line::data::{self, ValueArguments};
-use crate::command_line::host::Host;
-use crate::command_line::measurement::{Bench, LoadClient, PATIENCE, for_each_key};
-use crate::command_line::output::{Exit, Format, Rows};
-use crate::command_line::setting::{WrongSetting, expect_positive};
-use crate::command_line::{ClientArguments, ObjectClientArguments, services, single_threaded};
+use crate::bench::workload::{Bench, LoadClient, PATIENCE, for_each_key};
+use crate::client::values::{self, ValueArguments};
+use crate::client::{ClientArguments, ObjectClientArguments};
+use crate::config::validation::{WrongSetting, expect_positive};
+use crate::config::{Cluster, ObjectSettings, Protocol, Reads, Replication};
+use crate::output::{Exit, Format, Rows};
+use crate::runtime::single_threaded;
+use crate::serve::host::Host;
+use crate::services;
 
 /// The service, by the protocol and the kind of its objects.
 pub(crate) enum Objects {
@@ -416,14 +418,14 @@ async fn first_to_answer<K: Kind>(
     }
     reasons.sort();
     Err(denial.unwrap_or_else(|| CallError::NotDone {
-        why: reasons.join("; "),
+        why: reasons.join("; ").into(),
     }))
 }
 
 /// Prints the elements of a set, one in each line.
 fn print_set(format: Format, elements: impl IntoIterator<Item = Bytes>) -> Result<Exit> {
     for element in elements {
-        format.print(&element, data::object([("element", &element[..])]))?;
+        format.print(&element, values::object([("element", &element[..])]))?;
     }
     Ok(Exit::Done)
 }

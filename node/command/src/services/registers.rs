@@ -14,12 +14,14 @@ use quorate_node::transport::CallError;
 use quorate_servers::Server;
 
 use super::{SERVES_WITHIN, Service, all_answer, disk};
-use crate::command_line::config::{Cluster, PaxosSettings};
-use crate::command_line::host::Host;
-use crate::command_line::measurement::{Bench, LoadClient, PATIENCE, for_each_key};
-use crate::command_line::output::{Exit, Rows, note};
-use crate::command_line::setting::{WrongSetting, expect_positive};
-use crate::command_line::{ClientArguments, data, services, single_threaded};
+use crate::bench::workload::{Bench, LoadClient, PATIENCE, for_each_key};
+use crate::client::{ClientArguments, values};
+use crate::config::validation::{WrongSetting, expect_positive};
+use crate::config::{Cluster, PaxosSettings};
+use crate::output::{Exit, Rows, note};
+use crate::runtime::single_threaded;
+use crate::serve::host::Host;
+use crate::services;
 
 /// The service.
 pub(crate) struct Registers;
@@ -122,7 +124,7 @@ pub(crate) fn write(arguments: &ClientArguments, name: String, value: Bytes) -> 
         }
         note(format_args!(
             "quorate: the register already holds another value: {}",
-            data::escape(&holds)
+            values::escape(&holds)
         ));
         Ok(Exit::NotMet)
     })

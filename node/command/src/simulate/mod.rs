@@ -14,8 +14,8 @@ use quorate_simulation::{self as simulation, Outcome, Plan, Protocol};
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::fmt::format::Writer;
 
-use super::output::{Exit, Format, note, print_line};
-use super::seconds;
+use crate::client::seconds;
+use crate::output::{Exit, Format, note, print_line};
 
 mod progress;
 mod report;

@@ -12,9 +12,9 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::sleep;
 
 use super::report::{by_name, to_json};
-use crate::command_line::output::{Exit, Format, note, print_json};
-use crate::command_line::single_threaded;
-use crate::command_line::whole_file;
+use crate::atomic_file;
+use crate::output::{Exit, Format, note, print_json};
+use crate::runtime::single_threaded;
 
 /// The shortest and the longest time between two lines of progress.
 const INTERVAL: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(60)];
@@ -167,7 +167,7 @@ pub(super) fn watch(progress: Arc<Progress>) -> io::Result<()> {
                 _ = terminate.recv() => break,
             }
         }
-        let _no_new_files = whole_file::abandon_all();
+        let _no_new_files = atomic_file::abandon_all();
         // The output may be a pipe that nothing reads.
         let _ = thread::Builder::new().spawn(|| {
             thread::sleep(Duration::from_millis(500));

@@ -8,8 +8,8 @@ use anyhow::{Context, Result};
 use quorate_simulation::{Outcome, Plan};
 use serde_json::{Value, json};
 
-use crate::command_line::output::{Format, note};
-use crate::command_line::whole_file;
+use crate::atomic_file;
+use crate::output::{Format, note};
 
 pub(super) fn by_name<T>(map: &BTreeMap<impl ToString, T>) -> BTreeMap<String, &T> {
     map.iter()
@@ -61,6 +61,6 @@ pub(super) fn describe(plan: &Plan, outcome: &Outcome, directory: &Path) -> (Str
 pub(super) fn write_history(outcome: &Outcome, file: &Path) -> Result<()> {
     let mut lines = Vec::new();
     outcome.history.write(&mut lines)?;
-    let written = whole_file::write(file, &lines);
+    let written = atomic_file::write(file, &lines);
     written.with_context(|| format!("cannot write {}", file.display()))
 }

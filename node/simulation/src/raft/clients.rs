@@ -89,7 +89,7 @@ impl Service for Run {
                     Ok(Action::Read(self.workload.decode(it)))
                 }
                 other => Err(CallError::NotDone {
-                    why: format!("{other:?}"),
+                    why: format!("{other:?}").into(),
                 }),
             }
         };
@@ -267,7 +267,7 @@ async fn work_without_roster(run: &Run, rng: &mut Rng) -> Result<Infallible, Cal
         let answer = calls
             .ask(node, operation, (now() + plan.settings.patience).into())
             .await?;
-        answer.map_err(|refusal| match (format!("{refusal:?}"), refusal) {
+        answer.map_err(|refusal| match (format!("{refusal:?}").into(), refusal) {
             (why, Refusal::Deposed { .. }) => CallError::Unknown { why },
             (why, _) => CallError::NotDone { why },
         })

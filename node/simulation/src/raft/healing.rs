@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::{Index, Membership, Stage};
-use quorate::roster::{Address, Change};
+use quorate::roster::{Address, Change, Objection};
 use quorate_node::environment::sleep;
 use quorate_node::transport::CallError;
 
@@ -149,9 +149,11 @@ pub(super) async fn heal_all(run: &Run) -> Option<()> {
         for (node, _) in Vec::from_iter(misplaced).into_iter().rev() {
             let address = run.new_address(true);
             let is_learner = run.roster().membership.learners().contains(node);
+            // The wire carries an objection only as its text.
+            let indispensable = Objection::Indispensable(node.0).to_string();
             match run.change(Change::SetAddress { node, address }).await {
                 // A learner that the new voters need cannot move. The error says to cancel it.
-                Err(CallError::NotDone { why }) if is_learner && why.contains("cannot move") => {
+                Err(CallError::NotDone { why }) if is_learner && why.as_str() == indispensable => {
                     run.change(Change::Remove { node }).await?
                 }
                 moved => moved?,

@@ -16,8 +16,8 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::network::nodes_of;
-use crate::command_line::config::Cluster;
-use crate::command_line::services::Client;
+use crate::config::Cluster;
+use crate::services::Client;
 
 /// The time after which a client gives up a request.
 const PATIENCE: Duration = Duration::from_millis(500);

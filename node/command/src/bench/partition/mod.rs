@@ -25,11 +25,11 @@ use self::network::{Network, nodes_of};
 use super::Arguments;
 use super::kinds::Kind;
 use super::runner::{Runner, show_finished};
-use crate::command_line::config::{Cluster, Protocol};
-use crate::command_line::creation::make;
-use crate::command_line::output::{Format, note, print_line, print_table};
-use crate::command_line::running::Running;
-use crate::command_line::single_threaded;
+use crate::cluster::creation::make;
+use crate::cluster::processes::Running;
+use crate::config::{Cluster, Protocol};
+use crate::output::{Format, note, print_line, print_table};
+use crate::runtime::single_threaded;
 
 mod clients;
 mod network;

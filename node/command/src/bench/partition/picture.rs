@@ -10,7 +10,7 @@ use plotters::style::{BLACK, Color, IntoFont, RGBColor, TextStyle, WHITE};
 
 use super::Outcome;
 use super::clients::{Counted, Counts, SLOT};
-use crate::command_line::table::wrap;
+use crate::output::table::wrap;
 
 /// Width of the picture, in pixels.
 const WIDTH: u32 = 1200;
