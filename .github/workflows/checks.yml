@@ -47,7 +47,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          # tools/released and the tests of upgrades read earlier commits.
+          # tools/check-released-programs and the tests of upgrades read earlier commits.
           fetch-depth: 0
       - uses: actions/setup-node@v4
         with:

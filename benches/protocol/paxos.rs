@@ -115,7 +115,7 @@ impl<V: Data> Decree<V> {
 
     /// Takes steps until all who wait for the decision know it, and checks what they know. Gives itself back, so that
     /// its memory is freed where nothing is measured.
-    // `tools/instructions` finds it by its name.
+    // `tools/count-instructions` finds it by its name.
     #[inline(never)]
     fn decide(mut self) -> Self {
         self.begin();

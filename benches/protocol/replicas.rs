@@ -156,7 +156,7 @@ impl<R> Rounds<R> {
     }
 
     /// So many commands, which all have applied then.
-    // `tools/instructions` finds it by its name.
+    // `tools/count-instructions` finds it by its name.
     #[inline(never)]
     pub fn pass<C: Command>(&mut self, commands: u64)
     where

@@ -24,7 +24,7 @@ impl Transactions {
     }
 
     /// Runs this number of concurrent transactions, and checks that every process commits each.
-    // `tools/instructions` finds it by its name.
+    // `tools/count-instructions` finds it by its name.
     #[inline(never)]
     pub fn commit(&mut self, count: usize) {
         let cluster = &mut self.cluster;

@@ -13,6 +13,7 @@ mod explore;
 mod flags;
 mod guide;
 mod help;
+mod library;
 mod mutants;
 mod one_command_line;
 mod one_model;

@@ -5,8 +5,9 @@ use std::collections::BTreeSet;
 use quorate_checker::{Liveness, ModelCheck, PartialSynchrony, Search};
 use quorate_test_support::Text;
 
-use crate::durations::{GOAL, report_of};
+use crate::durations::GOAL;
 use crate::property;
+use crate::reports::report_of;
 use crate::scripted::Do::*;
 use crate::scripted::On::*;
 use crate::scripted::{Scripted, lossy, script};

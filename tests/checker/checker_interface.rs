@@ -194,7 +194,8 @@ fn requested_stops_and_goals_that_hold_initially_pass() {
 
 #[test]
 fn each_pass_that_proves_less_than_it_seems_has_a_note() {
-    let text = output_of_test("switch::requested_stops_and_goals_that_hold_initially_pass");
+    let text =
+        output_of_test("checker_interface::requested_stops_and_goals_that_hold_initially_pass");
     let notes = [
         "the check of \"p\" stopped at the depth bound of 2 steps",
         "\"q\" tests nothing",

@@ -3,8 +3,9 @@
 use quorate_checker::{Liveness, ModelCheck, Search};
 use quorate_test_support::Text;
 
-use crate::durations::{GOAL, report_of};
+use crate::durations::GOAL;
 use crate::property;
+use crate::reports::report_of;
 use crate::sampling::some_actor_finishes;
 use crate::scripted::Do::*;
 use crate::scripted::On::*;

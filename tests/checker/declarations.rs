@@ -42,7 +42,7 @@ fn table() -> BTreeMap<&'static str, String> {
 }
 
 fn cases() -> impl Iterator<Item = Case<'static>> {
-    let lines = read("tests/stateright/declarations.txt").lines();
+    let lines = read("tests/checker/declarations.txt").lines();
     lines
         .filter(|line| !line.is_empty() && !line.starts_with('#'))
         .map(Case::parse)
@@ -107,10 +107,10 @@ fn an_option_that_changes_a_verdict_does_not_count_as_the_same() {
 
 #[test]
 fn every_builder_method_and_every_flag_has_a_row_and_a_case() {
-    let models = Path::new(env!("CARGO_MANIFEST_DIR")).join("../models");
-    let files = models.join("checker/src/builder").read_dir().unwrap();
+    let checker = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let files = checker.join("src/builder").read_dir().unwrap();
     let files = (files.map(|it| it.unwrap().path()))
-        .chain([models.join("engine/src/search/actors/model/liveness.rs")]);
+        .chain([checker.join("engine/src/search/actors/model/liveness.rs")]);
     let source = files
         .map(|it| std::fs::read_to_string(it).unwrap())
         .join("");

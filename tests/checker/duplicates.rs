@@ -12,7 +12,8 @@ use quorate_test_support::Text;
 use stateright::actor::{ActorModelState, LossyNetwork, Network};
 use stateright::{Checker, Expectation, Model};
 
-use crate::durations::{GOAL, report_of};
+use crate::durations::GOAL;
+use crate::reports::report_of;
 use crate::sampling::settings;
 use crate::scripted::Do::*;
 use crate::scripted::On::*;

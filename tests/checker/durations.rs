@@ -11,6 +11,7 @@ use stateright::Expectation::Eventually;
 use stateright::actor::{LossyNetwork, Network};
 
 use self::Answer::{Unbounded, Violated, Within};
+use crate::reports::report_of;
 use crate::scripted::Do::*;
 use crate::scripted::On::*;
 use crate::scripted::{ANY, Scripted, Scripts, addressed, lossy, script};
@@ -22,15 +23,6 @@ pub const GOAL: &str = "goal";
 
 pub fn milliseconds(count: u32) -> Duration {
     Duration::from_millis(count.into())
-}
-
-pub fn report_of(check: &impl AnyModel, search: Search) -> Report {
-    let settings = Settings {
-        search,
-        ..Settings::default()
-    };
-    let named = ("model", String::new(), serde_json::json!({}));
-    check.check_instance(named, &settings)
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]

@@ -12,7 +12,7 @@ use stateright::actor::{Actor, ActorModel, ActorModelState, Id, LossyNetwork, Ne
 use stateright::semantics::LinearizabilityTester;
 use stateright::semantics::register::Register;
 
-use crate::durations::report_of;
+use crate::reports::report_of;
 use crate::scripted::Do::*;
 use crate::scripted::On::*;
 use crate::scripted::{ANY, Scripted, Scripts, addressed, lossy, script};

@@ -1,14 +1,16 @@
-//! Quorate's checker on ordinary Stateright models, and the examples that use Stateright.
+//! Quorate's checker on ordinary Stateright models.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use quorate_checker::report::{PropertyReport, Report};
+use reports::property;
 
 mod actors;
 mod advice;
 mod any_rounds;
 mod broken_links;
 mod builder;
+mod checker_interface;
+mod checker_interface_endings;
 mod command_line;
 mod confirmation;
 mod confirmed_liveness;
@@ -32,36 +34,25 @@ mod limits;
 mod liveness;
 mod merging;
 mod misleading;
-mod noraft;
 mod panics;
 mod pitfalls;
-mod program;
 mod quotient;
 mod recomputed;
+mod reports;
 mod restrictions;
 mod rounds;
 mod same_search;
 mod sampling;
 mod scripted;
 mod searches;
-mod service;
-mod switch;
-mod switch_endings;
 mod symmetry;
 mod synchrony;
-mod three_models;
 mod timed_runs;
-mod variants;
 mod verdicts;
 mod view;
 mod walks;
 mod weaker_checks;
 mod wrong_passes;
-
-fn property<'a>(report: &'a Report, name: &str) -> &'a PropertyReport {
-    let found = report.properties.iter().find(|p| p.name == name);
-    found.unwrap_or_else(|| panic!("no verdict on {name}: {report:?}"))
-}
 
 fn panic_of<T>(code: impl FnOnce() -> T) -> String {
     let payload = catch_unwind(AssertUnwindSafe(code)).err();

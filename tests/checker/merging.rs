@@ -5,8 +5,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use quorate_checker::check::AnyModel;
 use quorate_checker::{Liveness, ModelCheck, Search, Settings};
 
-use crate::durations::report_of;
 use crate::property;
+use crate::reports::report_of;
 use crate::scripted::Do::*;
 use crate::scripted::On::*;
 use crate::scripted::{ANY, Scripts, lossy, script};

@@ -1,16 +1,11 @@
 //! Results that would mislead: a pass that has checked nothing, messages to no actor, properties
-//! that share a name, missing overflow checks, an overwritten log, and a build that hangs.
+//! that share a name, and a build that hangs.
 
 use std::collections::BTreeSet;
-use std::ffi::OsString;
-use std::fs::{self, File};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-use quorate_actors::selection::ActorEntry;
 use quorate_checker::check::{AnyModel, any_model};
-use quorate_checker::cli::CommandLine;
-use quorate_checker::entry::Entry;
 use quorate_checker::report::Outcome;
 use quorate_checker::{
     Beginning, Claimed, Condition, Engine, Guard, Liveness, ModelCheck, Property, Quorate, Search,
@@ -278,73 +273,6 @@ fn two_properties_in_a_list_may_not_share_a_name() {
         panic_of(|| any_model(claimed).exhibit(None)),
     ];
     assert_eq!(messages, [SHARED_NAME; 5]);
-}
-
-#[test]
-fn a_checker_without_overflow_checks_passes_nothing_until_the_user_gives_them_up() {
-    let body = || {
-        let line = CommandLine {
-            name: "checker",
-            about: "A checker",
-            version: "1",
-            models: vec![ActorEntry::named("paxos") as &dyn Entry].leak(),
-            commands: &[],
-        };
-        let status = |increments: &[fn(u8) -> u8], arguments: &str| {
-            let arguments = ["checker"].into_iter().chain(arguments.split_whitespace());
-            line.run_with_overflow_checks(increments, arguments.map(OsString::from))
-        };
-        let checked = [quorate::increment, quorate_actors::command::increment];
-        let wrapping = [quorate::increment, |number: u8| number.wrapping_add(1)];
-        let walk = "simulate paxos --seeds 1";
-        assert_eq!(status(&checked, walk), ExitCode::SUCCESS);
-        for arguments in ["", "check paxos", "mutants", "sample paxos", walk] {
-            assert_eq!(status(&wrapping, arguments), ExitCode::from(3));
-        }
-        let given_up = format!("{walk} --without-overflow-checks");
-        let listed = "--without-overflow-checks check paxos --list";
-        for arguments in ["list", "--version", "check --help", &given_up, listed] {
-            assert_eq!(status(&wrapping, arguments), ExitCode::SUCCESS);
-        }
-    };
-    checking_output(body, |text| {
-        assert_eq!(text.matches("or pass --without-overflow-checks").count(), 5);
-        text.assert_contains("checker --without-overflow-checks check");
-        text.assert_lacks("panicked");
-    });
-}
-
-#[cfg(unix)]
-#[test]
-fn a_file_that_names_a_standard_stream_is_appended_to_its_log() {
-    const ELECTION: &str = env!("CARGO_BIN_EXE_election");
-    const LEASE: &str = env!("CARGO_BIN_EXE_lease");
-    let directory = tempfile::tempdir().unwrap();
-    let log = directory.path().join("log");
-    for (program, arguments, contents) in [
-        (ELECTION, "check --svg /dev/stdout", "</svg>"),
-        (ELECTION, "check --svg /dev/stderr", "</svg>"),
-        (ELECTION, "draw --run 0/0 --svg /dev/stdout", "</svg>"),
-        (ELECTION, "export --itf /dev/stdout", "#meta"),
-        (
-            LEASE,
-            "request sample --runs 5 --plot /dev/stdout",
-            "</svg>",
-        ),
-    ] {
-        fs::write(&log, "an earlier line\n").unwrap();
-        let appended = File::options().append(true).open(&log).unwrap();
-        let mut command = command_of(program, words(arguments));
-        if arguments.ends_with("stderr") {
-            command.stderr(appended);
-        } else {
-            command.stdout(appended);
-        }
-        command.output().unwrap();
-        let text = fs::read_to_string(&log).unwrap();
-        text.assert_starts_with("an earlier line\n");
-        text.assert_contains(contents);
-    }
 }
 
 #[test]

@@ -8,7 +8,8 @@ use quorate_test_support::Text;
 use stateright::Expectation::Always;
 use stateright::actor::{Envelope, Id, LossyNetwork};
 
-use crate::durations::{GOAL, milliseconds, report_of};
+use crate::durations::{GOAL, milliseconds};
+use crate::reports::report_of;
 use crate::scripted::Do::*;
 use crate::scripted::On::*;
 use crate::scripted::{ANY, Scripted, Scripts, lossy, script};

@@ -2,78 +2,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
-use std::sync::{Arc, Mutex};
 
-use itertools::{Itertools, iproduct};
-use quorate_actors::mutants::Code;
-use quorate_actors::{multi_paxos, raft};
+use itertools::iproduct;
 use quorate_checker::check::AnyModel;
 use quorate_checker::report::Report;
-use quorate_checker::{CheckableActor, ModelCheck, PartialSynchrony, Search, Settings};
+use quorate_checker::{ModelCheck, PartialSynchrony, Search, Settings};
 use quorate_test_support::Text;
-use stateright::actor::ActorModel;
 
-use crate::durations::report_of;
+use crate::reports::{Seen, compared_with_rounds, noting, report_of};
 use crate::scripted::Do::*;
 use crate::scripted::On::{self, *};
 use crate::scripted::{ANY, Scripted, Scripts, lossy, script};
 use crate::{property, steps_to_violate};
 
 const SAFE: &str = "safe";
-
-pub type Seen = Arc<Mutex<BTreeSet<String>>>;
-
-/// Adds an invariant that notes each pair of states, and each state with each history.
-pub fn noting<A, H>(model: ActorModel<A, (), H>, seen: &Seen) -> ModelCheck<ActorModel<A, (), H>>
-where
-    A: CheckableActor,
-    H: Clone + std::fmt::Debug + std::hash::Hash + PartialEq + std::marker::Send + Sync + 'static,
-{
-    let seen = Arc::clone(seen);
-    let note = move |text: String| {
-        seen.lock().unwrap().insert(text);
-        true
-    };
-    let (other, view) = (note.clone(), |own: &A::State| format!("{own:?}"));
-    ModelCheck::new(model).invariant("noted", |it| {
-        it.each_pair(view, move |one, two| note(format!("{one} {two}")))
-            .each_actor(view, move |own, history| {
-                other(format!("{own} {history:?}"))
-            })
-    })
-}
-
-/// Rounds must meet all that subsumption meets, and may only leave a verdict undecided.
-#[track_caller]
-fn compared<A, H>(
-    case: &str,
-    make: impl Fn(&Seen) -> ModelCheck<PartialSynchrony<A, (), H>>,
-) -> Report
-where
-    A: CheckableActor,
-    H: Clone + std::fmt::Debug + std::hash::Hash + PartialEq + std::marker::Send + Sync + 'static,
-{
-    let [real, met] = [(); 2].map(|()| Seen::default());
-    let [exact, rounds] =
-        [make(&real), make(&met).by_rounds()].map(|it| report_of(&it, Search::Automatic));
-    assert!(
-        real.lock().unwrap().is_subset(&met.lock().unwrap()),
-        "{case}"
-    );
-    for it in rounds
-        .properties
-        .iter()
-        .filter(|it| it.holds.is_some() && it.kind != "reduction")
-    {
-        assert_eq!(
-            it.holds,
-            property(&exact, it.name).holds,
-            "{case}: {}",
-            it.name
-        );
-    }
-    rounds
-}
 
 /// Three actors, whose states 0 to 5 seldom leave their pair downwards.
 pub fn random_model(random: &mut fastrand::Rng) -> Scripts {
@@ -118,7 +60,7 @@ pub fn random_model(random: &mut fastrand::Rng) -> Scripts {
 fn compare_random(seeds: std::ops::Range<u64>) {
     let mut cases = BTreeSet::new();
     for seed in seeds {
-        let report = compared(&format!("seed {seed}"), |seen| {
+        let report = compared_with_rounds(&format!("seed {seed}"), |seen| {
             let random = &mut fastrand::Rng::with_seed(seed);
             let model = random_model(random);
             let [one, two, keys] = [(); 3].map(|()| random.u32(1..6));
@@ -157,34 +99,9 @@ fn many_random_hints_on_random_models_lose_no_state_and_give_no_wrong_verdict() 
     compare_random(150..4000);
 }
 
-#[test]
-fn rounds_lose_no_state_of_either_log() {
-    let (mut terms, mut ballots) = (raft::Size::default(), multi_paxos::Size::default());
-    (terms.commands, ballots.commands) = (0, 1);
-    let is_heartbeat = |it: &_| *it == quorate::raft::Timer::Heartbeat;
-    let raft = compared("Raft", |seen| {
-        let check = noting(raft::model(terms, Code::default()), seen).partial_synchrony();
-        check
-            .bound(|it| it.term <= 2)
-            .postpone("heartbeats", is_heartbeat)
-            .rounds(|it| it.term, |it| it.log.clone())
-    });
-    let multi_paxos = compared("Multi-Paxos", |seen| {
-        let check = noting(multi_paxos::model(ballots, Code::default()), seen).partial_synchrony();
-        check
-            .bound(|it| it.promised <= 2)
-            .postpone("heartbeats", is_heartbeat)
-            .rounds(|it| it.promised, |it| it.log.clone())
-    });
-    assert_eq!(
-        [raft, multi_paxos].map(|it| it.rounds.unwrap()),
-        ["finished up to round 2"; 2]
-    );
-}
-
 /// Each state is its own round and key. No actor may reach state 1.
 fn checked(model: Scripts) -> Report {
-    compared("", |seen| {
+    compared_with_rounds("", |seen| {
         let check = noting(model.clone(), seen)
             .invariant(SAFE, |it| it.each_actor(|own| *own, |own, _| *own != 1));
         check
@@ -209,18 +126,6 @@ fn a_message_of_a_later_round_reaches_an_earlier_round() {
     ]));
     assert_eq!(steps_to_violate(property(&report, SAFE)), 2);
     report.rounds.unwrap().assert_contains("finished");
-}
-
-#[test]
-fn quorates_explorer_replays_a_counterexample_of_rounds() {
-    let mutant = quorate_actors::mutants::raft().remove(0);
-    let mut size = raft::Size::default();
-    (size.rounds, size.terms, size.commands) = (true, 1, 0);
-    let check = raft::check(size, mutant.code);
-    let report = report_of(&check, Search::Automatic);
-    assert!(!report.rounds.as_ref().unwrap().contains("not used"));
-    let address = property(&report, mutant.breaks).address.as_ref().unwrap();
-    assert!(check.exhibit(None).confirms(mutant.breaks, address));
 }
 
 #[test]
@@ -257,7 +162,7 @@ fn a_model_that_breaks_a_condition_is_searched_without_rounds() {
             .assert_contains_all(&["not used", why]);
     }
     let model = pair().within_boundary(|_, it| it.actor_states[0] <= it.actor_states[1]);
-    let report = compared("boundary", |seen| {
+    let report = compared_with_rounds("boundary", |seen| {
         noting(model.clone(), seen)
             .ignore_network()
             .partial_synchrony()
@@ -372,43 +277,6 @@ fn an_interrupt_stops_the_check_of_the_histories_and_nothing_passes() {
     let about = ("", String::new(), ().into());
     let report = in_two_rounds(model).check_instance(about, &settings);
     assert_eq!(property(&report, "noted").holds, None);
-}
-
-#[test]
-fn the_results_of_rounds_do_not_depend_on_the_number_of_threads() {
-    let mut size = raft::Size::default();
-    size.rounds = true;
-    let results = [1, 3].map(|threads| {
-        let settings = Settings {
-            threads,
-            ..Settings::default()
-        };
-        let report = raft::check(size, Code::default())
-            .check_instance(("", String::new(), ().into()), &settings);
-        assert_eq!(report.unchecked[2..], ["safety after stabilisation"]);
-        format!("{:?}", (report.states, report.properties))
-    });
-    assert!(results.iter().all_equal());
-}
-
-#[test]
-#[ignore = "slow: .ci/nightly runs it"]
-fn a_false_alarm_from_old_acknowledgements_is_undecided_and_names_the_message() {
-    struct CountsOldAnswers;
-    impl quorate::raft::Rules for CountsOldAnswers {
-        fn counts_answer(&self, _: u64, _: u64) -> bool {
-            true
-        }
-    }
-    let mut size = raft::Size::default();
-    (size.rounds, size.terms, size.commands) = (true, 3, 0);
-    let report = raft::check(size, Code::with_rules(&CountsOldAnswers)).check();
-    let verdict = property(&report, "Leader Completeness");
-    assert_eq!(verdict.holds, None);
-    verdict
-        .reason
-        .concat()
-        .assert_contains_all(&["from another round", "Appended"]);
 }
 
 #[test]

@@ -3,7 +3,6 @@
 use std::num::NonZeroU16;
 use std::time::Duration;
 
-use itertools::Itertools;
 use quorate_checker::report::Outcome;
 use quorate_checker::{
     Beginning, Condition, Liveness, ModelCheck, PartialSynchrony, Property, SampleReport, Sampling,
@@ -13,7 +12,6 @@ use stateright::Expectation::Always;
 use stateright::actor::Envelope;
 
 use crate::durations::{GOAL, milliseconds};
-use crate::program::run;
 use crate::property;
 use crate::scripted::Do::*;
 use crate::scripted::On::*;
@@ -234,24 +232,6 @@ fn a_model_that_is_timed_from_its_start_has_fresh_timers() {
             [Some(false), Some(true), None]
         ]
     );
-}
-
-#[test]
-fn only_a_lease_that_counts_from_its_arrival_is_violated_and_only_with_delays() {
-    let lease = |arguments: &str| {
-        run(
-            env!("CARGO_BIN_EXE_lease"),
-            &arguments.split(' ').collect_vec(),
-        )
-    };
-    let sample = "sample --delay-ms 1..20 --runs 20";
-    for arguments in ["request", "arrival", &format!("request {sample}")] {
-        let (status, text) = lease(arguments);
-        assert_eq!(status, 0, "{text}");
-    }
-    let (status, text) = lease(&format!("arrival {sample}"));
-    assert_eq!(status, 1, "{text}");
-    text.assert_contains(" ms, client 1 receives Grant");
 }
 
 #[test]

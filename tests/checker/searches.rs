@@ -10,7 +10,6 @@ use stateright::actor::ActorModel;
 use stateright::{Expectation, Model, Representative};
 
 use crate::actors::{Player, UNORDERED, network};
-use crate::program::run;
 use crate::{panic_of, property, steps_to_violate};
 
 /// Four counters, each of which counts up to this number.
@@ -118,15 +117,6 @@ fn safety_holds_within_a_depth_bound_that_is_one_step_too_small() {
         assert_eq!(status(&check, ""), ExitCode::SUCCESS);
         assert_eq!(status(&check, "--depth 3"), 1.into());
     });
-}
-
-#[test]
-fn the_last_line_of_a_check_names_its_depth_bound() {
-    let arguments = ["check", "--property", "leader", "--depth", "2"];
-    let (status, text) = run(env!("CARGO_BIN_EXE_election"), &arguments);
-    assert_eq!(status, 0);
-    text.assert_contains("Passed within a bound: the search stopped at the depth bound of 2");
-    assert!(!text.contains("exhaustive"), "{text}");
 }
 
 #[test]

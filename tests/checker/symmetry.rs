@@ -5,10 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use itertools::{Itertools, iproduct};
-use quorate_actors::mutants::Code;
-use quorate_actors::{paxos, raft, two_phase_commit};
 use quorate_checker::check::AnyModel;
-use quorate_checker::report::{Report, SAME_STATES};
+use quorate_checker::report::SAME_STATES;
 use quorate_checker::{
     Liveness, ModelCheck, PartialSynchrony, Renaming, Running, Search, Settings, actors,
 };
@@ -16,7 +14,8 @@ use quorate_test_support::Text;
 use stateright::actor::{Actor, ActorModel, Envelope, Id, LossyNetwork, Network, Out};
 
 use crate::confirmation::confirm;
-use crate::durations::{GOAL, milliseconds, report_of};
+use crate::durations::{GOAL, milliseconds};
+use crate::reports::{compared_with_symmetry, report_of};
 use crate::scripted::{On, addressed};
 use crate::{panic_of, property};
 
@@ -119,26 +118,9 @@ fn request(to: usize) -> Envelope<u8> {
     addressed(9, to, 0)
 }
 
-/// The verdicts and the worst cases.
-fn results(report: &Report) -> String {
-    let verdicts = report.properties.iter();
-    let times = report.worst_cases.iter().map(|it| (it.property, it.time));
-    let verdicts = verdicts.map(|it| (it.name, it.holds, it.vacuous));
-    format!("{:?}", (verdicts.collect_vec(), times.collect_vec()))
-}
-
-/// Returns the report with symmetry, which must have the results of the one without.
-#[track_caller]
-fn compared<M: AnyModel>(with: &M, without: &M, case: &str) -> (Report, Report) {
-    let [with, without] = [with, without].map(|it| report_of(it, Search::Automatic));
-    assert_eq!(results(&with), results(&without), "{case}");
-    assert_eq!(without.symmetry, None);
-    (with, without)
-}
-
 #[track_caller]
 fn assert_refuted(make: impl Fn() -> Check, why: &str) {
-    let (with, without) = compared(&make(), &make().without_symmetry(), why);
+    let (with, without) = compared_with_symmetry(&make(), &make().without_symmetry(), why);
     with.symmetry
         .as_ref()
         .unwrap()
@@ -153,8 +135,9 @@ fn rewrite_and_closures_give_the_same_results_from_fewer_tuples() {
         it.state(|state, to| (state.0, state.1.map(|id| to.of(id))))
             .history(|ids, to| ids.iter().map(|id| to.of(*id)).collect())
     });
-    let (rewritten, without) = compared(&plain().interchangeable(0..3), &plain(), "Rewrite");
-    let (renamed, _) = compared(&closures, &plain(), "closures");
+    let (rewritten, without) =
+        compared_with_symmetry(&plain().interchangeable(0..3), &plain(), "Rewrite");
+    let (renamed, _) = compared_with_symmetry(&closures, &plain(), "closures");
     assert_eq!(rewritten.worst_cases[0].time, Some(milliseconds(5)));
     assert_eq!(rewritten.tuples, renamed.tuples);
     assert!(rewritten.tuples.unwrap() * 4 < without.tuples.unwrap());
@@ -211,7 +194,7 @@ fn a_renaming_that_loses_a_field_refutes_the_symmetry() {
                 .history(|ids, to| ids.iter().map(|id| to.of(*id)).collect())
         })
     };
-    let (with, _) = compared(&lossy(), &lossy().without_symmetry(), "a lost level");
+    let (with, _) = compared_with_symmetry(&lossy(), &lossy().without_symmetry(), "a lost level");
     with.symmetry.as_ref().unwrap().assert_contains("not used");
 }
 
@@ -270,7 +253,7 @@ fn postponing_the_timer_of_one_actor_refutes_the_symmetry() {
                 .postpone("one timer", move |timer| *timer == late)
                 .interchangeable_by(0..2, |it| it.timer(|id, to| to.of(Id::from(*id)).into()))
         };
-        let (with, _) = compared(&check(), &check().without_symmetry(), "postpone");
+        let (with, _) = compared_with_symmetry(&check(), &check().without_symmetry(), "postpone");
         with.symmetry
             .as_ref()
             .unwrap()
@@ -448,27 +431,6 @@ fn eight_actors_are_permuted_with_about_one_call_for_each_image() {
     assert_eq!(report.tuples, Some(9));
     // Each of the 256 histories can record each of the 8 actors.
     assert!(CALLS.load(Ordering::Relaxed) <= 256 * 8, "{CALLS:?}");
-}
-
-#[test]
-fn small_sizes_of_three_models_have_the_same_results_with_and_without_symmetry() {
-    let (mut commit, mut paxos, mut raft) = (
-        two_phase_commit::Size::default(),
-        paxos::Size::default(),
-        raft::Size::default(),
-    );
-    (commit.participants, paxos.proposers) = (2, 1);
-    (raft.terms, raft.commands) = (1, 0);
-    fn assert_fewer<M: AnyModel>(make: impl Fn() -> M, plain: fn(M) -> M, name: &str) {
-        let (with, without) = compared(&make(), &plain(make()), name);
-        assert!(with.tuples.unwrap() < without.tuples.unwrap(), "{name}");
-    }
-    let commit = || two_phase_commit::check(commit, Code::default());
-    assert_fewer(commit, ModelCheck::without_symmetry, "two-phase commit");
-    let paxos = || paxos::check(paxos, Code::default());
-    assert_fewer(paxos, ModelCheck::without_symmetry, "Paxos");
-    let raft = || raft::check(raft, Code::default());
-    assert_fewer(raft, ModelCheck::without_symmetry, "Raft");
 }
 
 #[test]

@@ -11,7 +11,8 @@ use quorate_test_support::Text;
 use stateright::Expectation::Always;
 
 use crate::durations::Answer::{Violated, Within};
-use crate::durations::{GOAL, answer_of, milliseconds, report_of};
+use crate::durations::{GOAL, answer_of, milliseconds};
+use crate::reports::report_of;
 use crate::scripted::Do::*;
 use crate::scripted::On::*;
 use crate::scripted::{ANY, Scripted, Scripts, lossy, script};

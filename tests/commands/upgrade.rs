@@ -19,12 +19,12 @@ pub fn old_program(commit: &str) -> PathBuf {
     build_old(&[commit])
 }
 
-/// Runs `tools/old-program`, and returns the path of the program.
+/// Runs `tools/build-old-program`, and returns the path of the program.
 pub fn build_old(arguments: &[&str]) -> PathBuf {
     // One build at a time, because they share a directory.
     static BUILD: std::sync::Mutex<()> = std::sync::Mutex::new(());
     let _only = BUILD.lock();
-    let tool = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tools/old-program");
+    let tool = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tools/build-old-program");
     let output = Command::new(tool)
         .args(arguments)
         .stderr(Stdio::inherit())

@@ -1,14 +1,9 @@
 //! The command line that `quorate_checker::main` gives `examples/election.rs`.
 
-use quorate_actors::mutants::Code;
-use quorate_actors::paxos;
-use quorate_test_support::{
-    Running, Text, command_of, http, output_of_test, with_captured_output, words,
-};
+use quorate_test_support::{Running, Text, command_of, http, words};
 use serde_json::{Value, json};
 
 use crate::program::run;
-use crate::scripted::{Do, On, lossy, script};
 
 const ELECTION: &str = env!("CARGO_BIN_EXE_election");
 
@@ -120,24 +115,6 @@ fn an_undecided_search_offers_only_the_commands_that_can_help() {
 }
 
 #[test]
-fn a_search_by_subsumption_stops_at_the_limit_on_states() {
-    with_captured_output(|| {
-        let check = paxos::check(paxos::Size::default(), Code::default());
-        let status = check.main_with_args(["paxos", "check", "--stop-at-states", "50", "-v"]);
-        assert_eq!(status, 3.into());
-    });
-}
-
-#[test]
-fn a_search_of_actors_by_subsumption_is_offered_neither_merging_nor_a_depth_bound() {
-    let test = "command_line::a_search_by_subsumption_stops_at_the_limit_on_states";
-    let text = output_of_test(test);
-    text.assert_contains_all(&["distinct apart from", "Raise the limit"]);
-    text.assert_lacks("--depth");
-    text.assert_lacks("merging");
-}
-
-#[test]
 fn the_tip_on_the_flag_stateright_names_the_explorer_and_the_engine() {
     let (status, text) = election("check --stateright");
     assert!(status == 2 && !text.contains("similar argument"), "{text}");
@@ -157,19 +134,10 @@ fn safety_alone_ignores_the_livelock() {
 }
 
 #[test]
-fn the_default_memory_as_a_flag_overrides_the_limit_of_the_builder() {
-    with_captured_output(|| {
-        let counter = script(&[
-            (0, On::Start, &[Do::Set(0)]),
-            (0, On::Timer(0), &[Do::Become(1)]),
-        ]);
-        let check = quorate_checker::actors(lossy([counter.clone(), counter]))
-            .deadlock_free(|_, _| true)
-            .memory_limit(1);
-        let status = |line: &str| check.clone().main_with_args(line.split(' '));
-        assert_eq!(
-            ["p check", "p check --memory 8192"].map(status),
-            [3.into(), 0.into()]
-        );
-    });
+fn the_last_line_of_a_check_names_its_depth_bound() {
+    let arguments = ["check", "--property", "leader", "--depth", "2"];
+    let (status, text) = run(ELECTION, &arguments);
+    assert_eq!(status, 0);
+    text.assert_contains("Passed within a bound: the search stopped at the depth bound of 2");
+    assert!(!text.contains("exhaustive"), "{text}");
 }

@@ -23,7 +23,7 @@ const NODE: ProcessId = ProcessId(1);
 /// Node 1's store in the fixture of a58f207, with its identity.
 fn fixture(sample: &str, protocol: &str) -> (Vec<u8>, Identity) {
     let extract = |file: &str| {
-        let archive = concat!(env!("CARGO_MANIFEST_DIR"), "/fixtures/a58f207.tar.gz");
+        let archive = concat!(env!("CARGO_MANIFEST_DIR"), "/../fixtures/a58f207.tar.gz");
         let mut tar = Program::new("tar");
         let output = tar
             .args(["-xzOf", archive, &format!("./{sample}/{file}")])

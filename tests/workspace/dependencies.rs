@@ -1,12 +1,11 @@
-//! No other package depends on the catalogue, so `cargo actors` and plain Cargo commands compile
-//! none of it.
+//! The dependencies between the packages. No other package depends on the catalogue, so `cargo
+//! actors` and plain Cargo commands compile none of it.
 
 use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 
 use serde_json::{Value, json};
 
-use super::sources;
 use crate::metadata::{default_packages, list, packages, root, text};
 
 /// The directories of the catalogue's packages.
@@ -51,13 +50,6 @@ fn uses_of_the_catalogue(package: &Value) -> Vec<&str> {
     paths.filter(|it| is_in_catalogue(it.as_ref())).collect()
 }
 
-/// Whether the text of `file` has a relative path into the catalogue, as `#[path]` and
-/// `include_str!` need.
-fn includes_the_catalogue(file: &Path, source: &str) -> bool {
-    let mut paths = source.split('"').filter(|it| it.starts_with("../"));
-    paths.any(|path| is_in_catalogue(&file.with_file_name(path)))
-}
-
 #[test]
 fn no_package_outside_the_catalogue_depends_on_it_even_for_tests_or_benchmarks() {
     for package in core_packages() {
@@ -82,30 +74,6 @@ fn a_planted_dependency_and_a_planted_suite_are_reported() {
         uses_of_the_catalogue(&package),
         [histories, suite].map(|it| it.display().to_string())
     );
-}
-
-#[test]
-fn no_source_file_outside_the_catalogue_includes_one_of_its_files() {
-    let mut including = Vec::new();
-    for directory in [
-        "benches", "derive", "examples", "models", "node", "src", "tests",
-    ] {
-        for (file, source) in sources(&root().join(directory), &format!("{directory}/")) {
-            let path = root().join(&file);
-            if !is_in_catalogue(&path) && includes_the_catalogue(&path, &source) {
-                including.push(file);
-            }
-        }
-    }
-    assert_eq!(including, [""; 0]);
-    let planted = format!(
-        "#[path = \"{}/models/catalogue/src/register.rs\"] mod register;",
-        "../.."
-    );
-    assert!(includes_the_catalogue(
-        &root().join("tests/nodes/main.rs"),
-        &planted
-    ));
 }
 
 #[test]
@@ -182,4 +150,22 @@ fn the_documented_command_of_an_example_compiles_only_the_packages_that_it_uses(
         compiled.remove(name);
         assert_eq!(compiled, BTreeSet::from(used), "{file}");
     }
+}
+
+#[test]
+fn the_plain_models_depend_only_on_the_protocols_and_on_stateright() {
+    let packages = packages();
+    let plain = packages.iter().find(|it| it["name"] == "quorate-plain");
+    let dependencies = list(&plain.unwrap()["dependencies"]).iter();
+    let compiled = dependencies.filter(|it| it["kind"] != "dev");
+    let names = Vec::from_iter(compiled.map(|it| text(&it["name"])));
+    assert_eq!(names, ["quorate", "stateright"]);
+}
+
+#[test]
+fn the_tests_and_the_example_of_the_checker_compile_no_protocol() {
+    let all = packages();
+    let checker = all.iter().find(|it| it["name"] == "quorate-checker");
+    let compiled = compiled_for(checker.unwrap(), &all);
+    assert!(!compiled.contains("quorate"), "{compiled:?}");
 }

@@ -5,7 +5,7 @@ use quorate_test_support::documentation::{QUORATE, pages};
 #[test]
 fn every_documented_command_that_no_test_runs_says_why() {
     for (page, examples) in pages() {
-        // `tools/tutorial` runs all commands of these pages in `.ci/nightly`.
+        // `tools/follow-tutorial` runs all commands of these pages in `.ci/nightly`.
         if page.ends_with("your-own/tutorial.md") || page.ends_with("your-own/state-machine.md") {
             continue;
         }

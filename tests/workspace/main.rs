@@ -1,8 +1,8 @@
-//! The layout of the workspace.
+//! The manual, the tiers of the tests, and the dependencies between the packages.
 
+mod dependencies;
 mod documented_commands;
 mod guide;
-mod layers;
 mod links;
 mod metadata;
 mod slower_suites;

@@ -7,7 +7,8 @@ use quorate_test_support::succeeds;
 use serde_json::Value;
 
 pub fn root() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap()
+    let tests = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+    tests.parent().unwrap()
 }
 
 fn metadata() -> Value {

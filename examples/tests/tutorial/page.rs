@@ -13,7 +13,7 @@ fn example(file: &str) -> String {
 #[test]
 fn the_listings_with_their_edits_equal_the_examples() {
     let directory = tempfile::tempdir().unwrap();
-    let mut tool = Command::new(format!("{EXAMPLES}/../tools/tutorial"));
+    let mut tool = Command::new(format!("{EXAMPLES}/../tools/follow-tutorial"));
     let page = format!("{EXAMPLES}/../docs/your-own/tutorial.md");
     tool.args(["--listings", &page]);
     let status = tool.arg(directory.path()).status();

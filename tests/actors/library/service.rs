@@ -4,7 +4,7 @@ use quorate::replicated_log::StateMachine;
 use quorate_actors::service::{self, Name, Scenario, ScenarioError, Workload};
 use quorate_test_support::Text;
 
-use crate::property;
+use super::reports::property;
 
 /// A snapshot keeps only the lowest byte of the sum.
 #[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]

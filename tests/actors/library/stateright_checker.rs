@@ -12,7 +12,7 @@ use quorate_actors::{Check, multi_paxos, paxos, raft, two_phase_commit};
 use quorate_checker::{AsStateright, CheckableActor, PartialSynchrony};
 use stateright::{Checker, Expectation, Model};
 
-use crate::property;
+use super::reports::property;
 
 /// Notes the tuple of each state that Stateright's checker generates.
 struct Noting<A: CheckableActor, H: History>(Phases<A, H>, Mutex<HashSet<u64>>);

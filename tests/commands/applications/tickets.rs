@@ -1,4 +1,4 @@
-//! An application on `Deployment`. It is a module of these tests, and `tools/old-program` also builds
+//! An application on `Deployment`. It is a module of these tests, and `tools/build-old-program` also builds
 //! it as a program with the libraries of a release. It therefore uses only released items.
 //!
 //! Usage: `tickets raft|multi-paxos ADDRESS,ADDRESS,ADDRESS COMMAND`, with one of the commands

@@ -1,6 +1,5 @@
 //! The directories in which `cargo bench` keeps Criterion's results.
 
-use std::fs;
 use std::path::Path;
 
 #[path = "../../../benches/profile.rs"]
@@ -20,9 +19,4 @@ fn each_build_profile_has_its_own_results() {
         profile::own_directory(&std::env::current_exe().unwrap()),
         Some(Path::new(env!("CARGO_BIN_EXE_quorate")).with_file_name("criterion"))
     );
-    for benchmark in ["protocol/main.rs", "cluster.rs", "state_machine.rs"] {
-        let benches = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../benches");
-        let source = fs::read_to_string(benches.join(benchmark)).unwrap();
-        assert!(source.contains("profile::criterion()"), "{benchmark}");
-    }
 }

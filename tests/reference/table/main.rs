@@ -412,7 +412,7 @@ fn a_false_symmetry_agrees_with_the_reference() {
     .assert_laws();
 }
 
-/// A step that lowers a level makes the hint false. `tests/stateright` has models with real rounds.
+/// A step that lowers a level makes the hint false. `tests/checker` has models with real rounds.
 #[test]
 fn rounds_agree_with_the_reference_whether_or_not_the_hints_are_true() {
     let check = |task: &Task| {
