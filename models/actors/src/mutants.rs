@@ -1,10 +1,21 @@
-//! Declares a mutant: its bug, its name, and the property that it violates.
+//! Planted bugs, which show that each property can fail.
+//!
+//! This module declares a mutant: its bug, its name, and the property that it violates. Each
+//! protocol lists its mutants in a module of its own, such as [`crate::paxos::mutants`].
+
+use std::time::Duration;
 
 use quorate::mutant::{ForgottenTimer, RewriteEffects, RewriteRecovered};
-use quorate::protocol::Protocol;
+use quorate::protocol::{Effect, Input, Protocol};
+use quorate_checker::entry::{MutantSummary, UsageError};
+use quorate_checker::instances;
 
-use crate::adapter::Code;
 use crate::adapter::code::{Amend, Asserted, Checkpoint, Retime, Tamper};
+use crate::assertions::{HAS_RECORDS, REBUILDS};
+
+pub use crate::adapter::Code;
+#[doc(hidden)]
+pub use crate::adapter::code::{Ranges, Timers};
 
 /// A planted bug.
 #[derive(Debug)]
@@ -19,15 +30,13 @@ pub struct Mutant<P: Protocol, R: ?Sized + 'static> {
     /// Whether the bug shows only with production options such as Pre-Vote. If so, selecting this
     /// mutant also turns on `--deployed`.
     pub is_deployed: bool,
-    /// The flags that make the model large enough to show the bug, such as `--servers=5`. They
-    /// become the defaults when the user selects this mutant. In a model that has named instances,
-    /// this is the name of the instance.
-    pub size: &'static str,
+    /// The name of the instance that shows the bug.
+    pub instance: &'static str,
     /// The code with the bug.
     pub code: Code<P, R>,
 }
 
-/// The catalogue declares its mutants with the public methods, which may change in any release.
+/// The protocols declare their mutants with these methods, which may change in any release.
 #[doc(hidden)]
 impl<P: Protocol, R: ?Sized> Code<P, R> {
     fn published(rules: &'static R) -> Self {
@@ -70,19 +79,19 @@ impl<P: Protocol, R: ?Sized> Code<P, R> {
         code
     }
 
-    pub(super) fn retiming(retime: Retime<P>) -> Self
+    pub fn retiming(retime: Retime<P>) -> Self
     where
         Self: Default,
     {
         Self::default().with_retime(retime)
     }
 
-    pub(super) fn with_retime(mut self, retime: Retime<P>) -> Self {
+    pub fn with_retime(mut self, retime: Retime<P>) -> Self {
         self.bug.retime = retime;
         self
     }
 
-    pub(super) fn tampering(tamper: Tamper<P>) -> Self
+    pub fn tampering(tamper: Tamper<P>) -> Self
     where
         Self: Default,
     {
@@ -91,24 +100,24 @@ impl<P: Protocol, R: ?Sized> Code<P, R> {
         code
     }
 
-    pub(super) fn amending(amend: Amend<P>) -> Self
+    pub fn amending(amend: Amend<P>) -> Self
     where
         Self: Default,
     {
         Self::default().with_amend(amend)
     }
 
-    pub(super) fn with_amend(mut self, amend: Amend<P>) -> Self {
+    pub fn with_amend(mut self, amend: Amend<P>) -> Self {
         self.bug.amend = amend;
         self
     }
 
-    pub(super) fn with_diverging_disk(mut self) -> Self {
+    pub fn with_diverging_disk(mut self) -> Self {
         self.bug.disk_may_diverge = true;
         self
     }
 
-    pub(super) fn checkpointing(checkpoint: Checkpoint<P>) -> Self
+    pub fn checkpointing(checkpoint: Checkpoint<P>) -> Self
     where
         Self: Default,
     {
@@ -129,7 +138,7 @@ impl<P: Protocol, R: ?Sized> Code<P, R> {
             summary,
             breaks,
             is_deployed: false,
-            size: "",
+            instance: instances::DEFAULT,
             code: self,
         }
     }
@@ -137,11 +146,12 @@ impl<P: Protocol, R: ?Sized> Code<P, R> {
 
 impl<P: Protocol, R: ?Sized> Mutant<P, R> {
     #[doc(hidden)]
-    pub fn at(self, size: &'static str) -> Self {
-        Self { size, ..self }
+    pub fn at(self, instance: &'static str) -> Self {
+        Self { instance, ..self }
     }
 
-    pub(super) fn deployed(mut self) -> Self {
+    #[doc(hidden)]
+    pub fn deployed(mut self) -> Self {
         self.is_deployed = true;
         self
     }
@@ -198,4 +208,106 @@ macro_rules! with_constant {
     ($rules:path, fn $rule:ident($($argument:ty),*) -> $result:ty = $value:expr) => {
         $crate::with_rule!($rules, fn $rule(&self $(, _: $argument)*) -> $result { $value })
     };
+}
+
+/// Defines a type that implements the `Rules` of the given protocols with one wrong method.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! wrong_rule {
+    ($name:ident for $($protocol:ident),+: fn $rule:ident $arguments:tt -> $result:ty $body:block) => {
+        #[derive(Clone, Copy, Debug)]
+        pub struct $name;
+        impl $name {
+            pub const RULE: &[&str] = &[stringify!($rule)];
+        }
+        $(impl ::quorate::$protocol::Rules for $name { fn $rule $arguments -> $result $body })+
+    };
+}
+
+/// Summarises the mutants for listings.
+pub fn summaries<P: Protocol, R: ?Sized>(
+    model: &'static str,
+    mutants: &[Mutant<P, R>],
+) -> Vec<MutantSummary> {
+    let summary = |mutant: &Mutant<P, R>| MutantSummary {
+        model,
+        mutant: mutant.name,
+        summary: mutant.summary,
+        breaks: mutant.breaks,
+        instance: mutant.instance,
+    };
+    mutants.iter().map(summary).collect()
+}
+
+/// The code of the mutant called `name`, or the correct code if `name` is `None`.
+pub fn code<P: Protocol, R: ?Sized>(
+    mutants: Vec<Mutant<P, R>>,
+    name: Option<&str>,
+) -> Result<Code<P, R>, UsageError>
+where
+    Code<P, R>: Default,
+{
+    let Some(name) = name else {
+        return Ok(Code::default());
+    };
+    let known = Vec::from_iter(mutants.iter().map(|it| it.name));
+    match mutants.into_iter().find(|it| it.name == name) {
+        Some(mutant) => Ok(mutant.code),
+        None => Err(UsageError::unknown("mutant of this model", name, known)),
+    }
+}
+
+/// The bugs in the records that any protocol can have. `instance` is a small instance of the
+/// protocol's default run.
+#[doc(hidden)]
+pub fn in_records<P: Protocol, R: ?Sized>(instance: &'static str) -> Vec<Mutant<P, R>>
+where
+    Code<P, R>: Default,
+{
+    vec![
+        Code::rewriting(|_, _, mut effects| {
+            effects.retain(|it| !matches!(it, Effect::Persist(_)));
+            effects
+        })
+        .named(
+            "omits-forced-records",
+            HAS_RECORDS,
+            "a process changes its durable state without a record",
+        )
+        .at(instance),
+        Code::checkpointing(Vec::clear)
+            .named("empty-checkpoint", REBUILDS, "a checkpoint has no records")
+            .at(instance),
+    ]
+}
+
+/// Erases the disk whenever the process starts.
+#[doc(hidden)]
+pub fn forget<P: Protocol>(_: &mut P::State, input: &mut Input<P>) {
+    if let Input::Start(disk) = input {
+        *disk = P::Durable::default();
+    }
+}
+
+/// Multiplies the durations of the timers that `is_it` selects by `factor`.
+#[doc(hidden)]
+pub fn stretch<P: Protocol>(
+    timers: &mut Timers<P>,
+    factor: u32,
+    is_it: impl Fn(&P::Timer, Duration) -> bool,
+) {
+    for (timer, range) in timers {
+        if let Some(range) = range.as_mut().filter(|it| is_it(timer, *it.start())) {
+            *range = *range.start() * factor..=*range.end() * factor;
+        }
+    }
+}
+
+/// The message that `input` delivers, if any.
+#[doc(hidden)]
+pub fn received<P: Protocol>(input: &Input<P>) -> Option<&P::Message> {
+    match input {
+        Input::Receive { message, .. } => Some(message),
+        _ => None,
+    }
 }

@@ -1,54 +1,179 @@
-//! The bugs of Multi-Paxos that change a step's input, state or effects, or what a restart recovers.
+//! Bugs in proposals, acknowledgements and commits.
 
-use quorate::multi_paxos::{Durable, Log, Message, Output, Record, Role, State};
-use quorate::protocol::{DiskState, Effect, Input, ProcessId};
-use quorate::replicated_log::{
-    self, Batch, Entries, Entry, Request, Sending, StateMachine, Timer, is_probe,
-};
+use quorate::multi_paxos::{Ballot, Message, Phase, Role, Rules, Slot, State};
+use quorate::protocol::{Effect, Input, ProcessId};
+use quorate::replicated_log::{Batch, Entry, Sending, StateMachine, Term, Timer};
+use quorate_actors::assertions::leaders::WITHIN_LIMITS;
+use quorate_actors::logs::alarms::NO_ALARM;
+use quorate_actors::logs::mutants::Machine;
+use quorate_actors::logs::mutants::properties::{APPLIES, REACHED_APPLY, SETTLES};
+use quorate_actors::logs::mutants::summaries::SUSPECTS;
+use quorate_actors::logs::mutants::timers::leak;
+use quorate_actors::mutants::{Ranges, Timers, received};
+use quorate_actors::{with_constant, with_rule, wrong_rule};
 
-use crate::mutants::MultiPaxos;
+use super::super::assertions as asserted;
+use super::{AGREEMENT, Bug, Effects, MultiPaxos, Mutants, instead};
 
-type Effects<M> = Vec<Effect<MultiPaxos<M>>>;
-
-/// An acceptor that has compacted the requested slots reports that it has no votes.
-pub fn reports_nothing_compacted<M: StateMachine>(
-    _: &State<M>,
-    _: &State<M>,
-    all: Effects<M>,
-) -> Effects<M> {
-    instead(all, |message| match *message {
-        Message::Compacted { ballot, .. } => Some(Message::Promise {
-            ballot,
-            after: 0,
-            votes: Entries::default(),
-            last: 0,
-        }),
-        _ => None,
-    })
+pub fn without_clients<M: StateMachine>() -> Mutants<M> {
+    vec![
+        with_rule!(
+            Rules,
+            fn accepts(&self, promised: u64, ballot: u64) -> bool {
+                promised == ballot
+            }
+        )
+        .with_retime(any_accept_restarts_election)
+        .named(
+            "needs-prepare",
+            SETTLES,
+            "an acceptor that has missed Prepare never follows the leader, and never campaigns against it",
+        )
+        .at("five-acceptors"),
+        with_rule!(
+            Rules,
+            fn is_quorum(&self, _: Phase, count: usize, servers: usize) -> bool {
+                count + 1 >= servers
+            }
+        )
+        .named(
+            "tolerates-one-failure",
+            SETTLES,
+            "a quorum needs all servers but one",
+        )
+        .at("five-acceptors"),
+        with_rule!(
+            Rules,
+            fn is_quorum(&self, phase: Phase, count: usize, servers: usize) -> bool {
+                match phase {
+                    Phase::One => count > servers / 2,
+                    Phase::Two => count == servers,
+                }
+            }
+        )
+        .named(
+            "waits-for-every-server",
+            REACHED_APPLY,
+            "a leader needs every server, both to choose a value and to keep its office",
+        )
+        .at("broken-link-1-2"),
+        Bug::<M>::tampering(|server, _| {
+            if let Role::Leader(leader) = &mut server.role {
+                leak(&mut leader.progress);
+            }
+        })
+        .named(
+            "leaks-window",
+            APPLIES,
+            "a leader never frees a slot of a follower's window",
+        ),
+        Bug::<M>::tampering(counts_messages_twice)
+            .named(
+                "overfills-window",
+                WITHIN_LIMITS,
+                "each input makes a leader count its unacknowledged messages again",
+            )
+            .at("lost-commits"),
+        with_rule!(
+            Rules,
+            fn promised(&self, phase: Phase, before: Ballot, ballot: Ballot) -> Ballot {
+                if phase == Phase::One {
+                    before.max(ballot)
+                } else {
+                    before
+                }
+            }
+        )
+        .named(
+            "accept-keeps-promise",
+            asserted::ACCEPTS,
+            "accepting does not raise the promise",
+        )
+        .at("five-acceptors"),
+        Bug::<M>::rewriting(sends_no_ops)
+            .named(
+                "sends-no-ops",
+                asserted::PROPOSES,
+                "a leader sends no-ops in place of its entries",
+            )
+            .at("lost-commits"),
+        with_constant!(Rules, fn acknowledges(Ballot, Ballot) -> bool = true)
+            .named(
+                "acknowledges-any-ballot",
+                AGREEMENT,
+                "a follower acknowledges its votes of earlier ballots",
+            )
+            .at("two-slots"),
+        Bug::<M>::rewriting(acknowledges_gaps)
+            .named(
+                "acknowledges-gaps",
+                asserted::ACKNOWLEDGES,
+                "a follower is synchronised from beyond the end of its log",
+            )
+            .at("two-deployed-servers"),
+        with_constant!(Rules, fn counts_response(Ballot, Ballot) -> bool = true)
+            .named(
+                "counts-earlier-responses",
+                asserted::TRACKS,
+                "a leader counts acknowledgements of its earlier ballots",
+            )
+            .at("two-deployed-servers"),
+        with_rule!(
+            Rules,
+            fn frees_window(&self, last: Slot, acknowledged: Slot) -> bool {
+                last == acknowledged
+            }
+        )
+        .named(
+            "jams-window",
+            APPLIES,
+            "a lost acknowledgement takes a slot of the leader's window forever",
+        )
+        .at("two-deployed-servers"),
+    ]
 }
 
-/// A `Promise` carries the log's first votes instead of the votes for the requested slots.
-pub fn reports_from_the_start<M: StateMachine>(
-    _: &State<M>,
-    now: &State<M>,
-    mut all: Effects<M>,
-) -> Effects<M> {
-    for effect in &mut all {
-        if let Effect::Send { message, .. } = effect
-            && let Message::Promise { votes, .. } = message
-        {
-            let first = now.log.votes().take(votes.len());
-            *votes = (first.map(|(_, ballot, it)| Batch::new(ballot, vec![it.clone()]))).collect();
-        }
-    }
-    all
+pub fn with_clients<M: StateMachine>() -> Mutants<M> {
+    vec![
+        Bug::<M>::overriding(AcceptsBelowPromise::RULE, &AcceptsBelowPromise)
+            .named(
+                "accepts-below-promise",
+                "one value in each slot",
+                "an acceptor accepts in a lower ballot than it has promised",
+            )
+            .at("reads"),
+        with_rule!(
+            Rules,
+            fn commits_to(&self, leader: Slot, _: Slot) -> Slot {
+                leader
+            }
+        )
+        .named(
+            "commits-old-votes",
+            asserted::COMMITS,
+            "a follower commits slots that it accepted in an earlier ballot",
+        )
+        .at("retries"),
+    ]
 }
 
-pub fn acknowledges_gaps<M: StateMachine>(
-    _: &State<M>,
-    _: &State<M>,
-    all: Effects<M>,
-) -> Effects<M> {
+/// The bugs for the state machine of the models with clients.
+pub fn on_clients_machine() -> Mutants<Machine> {
+    vec![
+        with_constant!(Rules, fn has_lost(u64, u64, bool) -> bool = true)
+            .named("stops-on-suspicion", NO_ALARM, SUSPECTS)
+            .at("reads"),
+        with_constant!(Rules, fn is_bound(u64, u64) -> bool = true)
+            .named(
+                "stops-at-an-old-proposal",
+                NO_ALARM,
+                "a server raises an alarm if a lower ballot proposes another value than the chosen one",
+            )
+            .at("reads"),
+    ]
+}
+
+fn acknowledges_gaps<M: StateMachine>(_: &State<M>, _: &State<M>, all: Effects<M>) -> Effects<M> {
     instead(all, |message| match *message {
         Message::Missing {
             ballot,
@@ -64,11 +189,7 @@ pub fn acknowledges_gaps<M: StateMachine>(
     })
 }
 
-pub fn sends_no_ops<M: StateMachine>(
-    _: &State<M>,
-    _: &State<M>,
-    mut all: Effects<M>,
-) -> Effects<M> {
+fn sends_no_ops<M: StateMachine>(_: &State<M>, _: &State<M>, mut all: Effects<M>) -> Effects<M> {
     for effect in &mut all {
         if let Effect::Send { message, .. } = effect
             && let Message::Accept {
@@ -82,147 +203,7 @@ pub fn sends_no_ops<M: StateMachine>(
     all
 }
 
-fn is_a_probe<M: StateMachine>(message: &Message<M>) -> bool {
-    matches!(message, Message::Accept { after, entries, .. } if is_probe(*after) && entries.is_empty())
-}
-
-pub fn never_probes<M: StateMachine>(
-    _: &State<M>,
-    _: &State<M>,
-    mut all: Effects<M>,
-) -> Effects<M> {
-    all.retain(|it| !matches!(it, Effect::Send { message, .. } if is_a_probe(message)));
-    all
-}
-
-pub fn resends_without_asking<M: StateMachine>(
-    _: &State<M>,
-    now: &State<M>,
-    mut all: Effects<M>,
-) -> Effects<M> {
-    for effect in &mut all {
-        if let (Effect::Send { to, message }, Role::Leader(leader)) = (effect, &now.role)
-            && let (true, Sending::Snapshot(sent)) =
-                (is_a_probe(message), &leader.progress[*to].sending)
-            && let Some(part) = sent.snapshot.part(sent.received)
-        {
-            let (ballot, round) = (now.promised, leader.round);
-            *message = Message::Install {
-                ballot,
-                part,
-                round,
-            };
-        }
-    }
-    all
-}
-
-/// A restarting server drops the votes at the end of its log if their ballots are lower than
-/// an earlier slot's ballot. This imitates Raft, where terms never decrease along the log.
-pub fn truncates<M: StateMachine>(_: ProcessId, disk: &mut Durable<M>) {
-    let highest = disk.log.votes().map(|(_, ballot, _)| ballot).max();
-    let records = std::mem::take(disk).records();
-    for mut record in records {
-        if let Record::Accepted { entries, .. } = &mut record {
-            let mut batches: Vec<_> = entries.batches().cloned().collect();
-            while batches.pop_if(|it| Some(it.term()) < highest).is_some() {}
-            *entries = batches.into_iter().collect();
-        }
-        disk.apply(&record);
-    }
-}
-
-/// A restarting server drops its whole log if it has a snapshot. This imitates Raft, which
-/// discards a log that conflicts with a snapshot.
-pub fn drops_later_votes<M: StateMachine>(_: ProcessId, disk: &mut Durable<M>) {
-    let has_snapshot = disk.snapshot.is_some();
-    for record in std::mem::take(disk).records() {
-        if !(has_snapshot && matches!(record, Record::Accepted { .. })) {
-            disk.apply(&record);
-        }
-    }
-}
-
-pub fn names_one_vote_more<M: StateMachine>(
-    _: &State<M>,
-    _: &State<M>,
-    all: Effects<M>,
-) -> Effects<M> {
-    instead(all, |message| match *message {
-        Message::PrepareHolding { ballot, mut held } => {
-            held.through += 1;
-            Some(Message::PrepareHolding { ballot, held })
-        }
-        _ => None,
-    })
-}
-
-pub fn rejection_restarts_timer<M: StateMachine>(
-    _: &State<M>,
-    now: &State<M>,
-    mut all: Effects<M>,
-) -> Effects<M> {
-    let is_rejection = |it: &_| {
-        matches!(
-            it,
-            Effect::Send {
-                message: Message::Rejected { .. },
-                ..
-            }
-        )
-    };
-    if all.iter().any(is_rejection) && !matches!(now.role, Role::Leader(_)) {
-        all.push(Effect::SetTimer(Timer::Election));
-    }
-    all
-}
-
-/// The snapshot's record replaces all others, including the promise.
-pub fn forgets_promise<M: StateMachine>(_: ProcessId, disk: &mut Durable<M>) {
-    if disk.snapshot.is_some() {
-        disk.promised = 0;
-    }
-}
-
-pub fn erases_votes<M: StateMachine>(server: &mut State<M>, input: &mut Input<MultiPaxos<M>>) {
-    if let Input::Receive { message, .. } = input
-        && let Message::Prepare { .. } | Message::PrepareHolding { .. } = message
-        && message.ballot() > server.promised
-        && server.commit == server.log.before()
-    {
-        let mut disk = Durable::<M>::default();
-        if let Some(snapshot) = &server.snapshot {
-            disk.apply(&Record::Snapshot(snapshot.clone()));
-        }
-        server.log = disk.log;
-    }
-}
-
-pub fn forgets_own_votes<M: StateMachine>(server: &mut State<M>, _: &mut Input<MultiPaxos<M>>) {
-    if let Role::Candidate(candidate) = &mut server.role
-        && server.commit == 0
-    {
-        candidate.adopted = Log::default();
-    }
-}
-
-pub fn keep_alive_is_a_promise<M: StateMachine>(
-    server: &mut State<M>,
-    input: &mut Input<MultiPaxos<M>>,
-) {
-    if let Input::Receive { message, .. } = input
-        && let Message::Promising { ballot } = *message
-    {
-        *message = Message::Promise {
-            ballot,
-            after: server.commit,
-            votes: Entries::default(),
-            last: server.commit,
-        };
-    }
-}
-
-pub fn counts_messages_twice<M: StateMachine>(server: &mut State<M>, _: &mut Input<MultiPaxos<M>>) {
+fn counts_messages_twice<M: StateMachine>(server: &mut State<M>, _: &mut Input<MultiPaxos<M>>) {
     let Role::Leader(leader) = &mut server.role else {
         return;
     };
@@ -233,45 +214,23 @@ pub fn counts_messages_twice<M: StateMachine>(server: &mut State<M>, _: &mut Inp
     }
 }
 
-pub fn drops_reads<M: StateMachine>(_: &State<M>, _: &State<M>, mut all: Effects<M>) -> Effects<M> {
-    all.retain(|effect| {
-        !matches!(
-            effect,
-            Effect::Emit(Output::Common(replicated_log::Output::Refused {
-                request: Request::Read(_),
-                ..
-            }))
-        )
-    });
-    all
+/// Makes a follower restart its election timer even when it refuses an `Accept` message.
+fn any_accept_restarts_election<M: StateMachine>(
+    server: &State<M>,
+    input: &Input<MultiPaxos<M>>,
+    timers: &mut Timers<MultiPaxos<M>>,
+    range: &Ranges<'_, MultiPaxos<M>>,
+) {
+    if let Some(Message::Accept { ballot, .. }) = received(input)
+        && *ballot > server.promised
+        && !matches!(server.role, Role::Leader(_))
+    {
+        timers.push((Timer::Election, Some(range(&Timer::Election))));
+    }
 }
 
-pub fn skips_a_chunk<M: StateMachine>(
-    _: &State<M>,
-    _: &State<M>,
-    mut all: Effects<M>,
-) -> Effects<M> {
-    for effect in &mut all {
-        if let Effect::Send { message, .. } = effect
-            && let Message::Received { next, .. } = message
-        {
-            *next += 1;
-        }
+wrong_rule!(AcceptsBelowPromise for multi_paxos:
+    fn accepts(&self, _: Term, _: Term) -> bool {
+        true
     }
-    all
-}
-
-/// Replaces each message for which `other` returns one.
-fn instead<M: StateMachine>(
-    mut all: Effects<M>,
-    other: impl Fn(&Message<M>) -> Option<Message<M>>,
-) -> Effects<M> {
-    for effect in &mut all {
-        if let Effect::Send { message, .. } = effect
-            && let Some(other) = other(message)
-        {
-            *message = other;
-        }
-    }
-    all
-}
+);

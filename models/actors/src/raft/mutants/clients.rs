@@ -1,36 +1,36 @@
-//! Bugs in Raft's reads, sessions, snapshots and transfers. Each needs a scenario.
+//! Bugs in Raft's reads and sessions.
 
-use std::sync::Arc;
-
-use quorate::protocol::{Effect, ProcessId};
+use quorate::protocol::{Effect, Input};
 use quorate::raft::{
-    Chunk, ClientId, Durable, Index, Log, Message, Output, Rules, Sending, Sessions, State,
-    StateMachine, Term,
+    Batch, ClientId, Entry, Index, Message, Output, Request, Role, Rules, State, StateMachine, Term,
 };
-use quorate::replicated_log::is_probe;
+use quorate_actors::logs::alarms::NO_ALARM;
+use quorate_actors::logs::mutants::Machine;
+use quorate_actors::logs::mutants::properties::LINEARIZABLE;
+use quorate_actors::logs::mutants::summaries::SUSPECTS;
+use quorate_actors::{with_constant, wrong_rule};
 
-use super::{Code, Effects, Mutant, each_sent, leader, unsent};
-use crate::mutants::with_constant;
-use crate::raft::assertions::names;
-use crate::sizes::scenarios as sizes;
+use super::super::assertions::names;
+use super::{Bug, Effects, Mutants, Raft};
 
-const AGREE: &str = "replicas agree";
-const CATCHES_UP: &str = "every running member catches up";
-
-pub fn mutants<M: StateMachine>() -> Vec<Mutant<M>> {
-    itertools::concat([clients(), snapshots(), transfers()])
-}
-
-fn clients<M: StateMachine>() -> Vec<Mutant<M>> {
+/// The bugs that need no particular state machine.
+pub fn on_any_machine<M: StateMachine>() -> Mutants<M> {
     vec![
+        Bug::<M>::overriding(ReadsBeforeOwnEntry::RULE, &ReadsBeforeOwnEntry)
+            .named(
+                "reads-before-own-entry",
+                LINEARIZABLE,
+                "a new leader serves reads before its first commit",
+            )
+            .at("reads"),
         with_constant!(Rules, fn confirms(Term, Term) -> bool = true)
             .named(
                 "counts-earlier-rounds",
                 names::READS,
                 "responses from an earlier term confirm a read",
             )
-            .at(sizes::LEADS_AGAIN),
-        Code::<M>::rewriting(|_, _, mut effects| {
+            .at("leads-again"),
+        Bug::<M>::rewriting(|_, _, mut effects| {
             effects.retain(|it| !matches!(it, Effect::Emit(Output::Refused { .. })));
             effects
         })
@@ -39,110 +39,51 @@ fn clients<M: StateMachine>() -> Vec<Mutant<M>> {
             names::REQUESTS,
             "a server does not tell a client that it has rejected its request",
         )
-        .at(sizes::RETRIES),
+        .at("retries"),
         with_constant!(Rules, fn may_use(ClientId, ClientId) -> bool = true)
             .named(
                 "lets-strangers-in",
                 "a stranger's command is not applied",
                 "any client can use a session that it guesses",
             )
-            .at(sizes::STRANGER),
-        Code::rewriting(repeats_first_reply)
+            .at("stranger"),
+        Bug::rewriting(repeats_first_reply)
             .named(
                 "repeats-first-reply",
                 "linearizable",
                 "a session answers every command with its first reply",
             )
-            .at(sizes::LATE_RETRIES),
-        Code::rewriting(names_the_next_session)
+            .at("late-retries"),
+        Bug::rewriting(names_the_next_session)
             .named(
                 "names-the-next-session",
                 names::REPLIES,
                 "a client is told the index after that of its new session",
             )
-            .at(sizes::EVICTION),
+            .at("eviction"),
     ]
 }
 
-fn snapshots<M: StateMachine>() -> Vec<Mutant<M>> {
+/// The bugs for the state machine of the models with clients.
+pub fn on_clients_machine() -> Mutants<Machine> {
     vec![
-        with_constant!(Rules, fn keeps_suffix(Option<Term>, Term) -> bool = true)
+        with_constant!(Rules, fn has_lost(u64, u64, bool) -> bool = true)
+            .named("stops-on-suspicion", NO_ALARM, SUSPECTS)
+            .at("reads"),
+        Bug::<Machine>::tampering(overwrites_for_a_retry)
             .named(
-                "conflict-stays-behind-snapshot",
-                names::SNAPSHOTS,
-                "a conflicting log survives a snapshot",
+                "overwrites-for-a-retry",
+                "Leader Append-Only",
+                "a leader replaces the first copy of a retried command by a no-op",
             )
-            .at(sizes::TWO_SNAPSHOTS),
-        Code::rewriting(sends_no_sessions)
+            .at("retries"),
+        Bug::<Machine>::tampering(replicates_no_origins)
             .named(
-                "sends-no-sessions",
-                AGREE,
-                "a leader sends snapshots without client sessions",
+                "replicates-no-origins",
+                "Log Matching",
+                "a follower stores commands without their sessions",
             )
-            .at(sizes::TWO_SNAPSHOTS),
-        Code::recovering(restores_snapshot_alone)
-            .named(
-                "snapshot-covers-all",
-                AGREE,
-                "a restart assumes that the snapshot covers the whole log",
-            )
-            .at(sizes::RETRIES),
-        Code::<M>::rewriting(|_, _, effects| {
-            unsent(effects, |it| matches!(it, Message::InstallSnapshot { .. }))
-        })
-        .named(
-            "never-sends-snapshots",
-            CATCHES_UP,
-            "a leader never sends snapshots",
-        )
-        .at(sizes::LIVE_SNAPSHOTS),
-        Code::<M>::rewriting(|_, _, effects| unsent(effects, is_probing))
-            .named(
-                "never-probes",
-                CATCHES_UP,
-                "a leader never asks whether a chunk was lost",
-            )
-            .at(sizes::LIVE_SNAPSHOTS),
-        Code::rewriting(resends_without_asking)
-            .named(
-                "resends-without-asking",
-                names::ASKS,
-                "a leader resends a chunk at each heartbeat, in place of a probe",
-            )
-            .at(sizes::PROBED_SNAPSHOT),
-    ]
-}
-
-fn transfers<M: StateMachine>() -> Vec<Mutant<M>> {
-    vec![
-        with_constant!(Rules, fn may_take_over(Index, Index) -> bool = true)
-            .named(
-                "hands-over-early",
-                names::REPLICATES,
-                "a leader transfers to a lagging server",
-            )
-            .at(sizes::TRANSFER),
-        Code::rewriting(tells_once)
-            .named(
-                "hands-over-once",
-                names::HANDS_OVER,
-                "a leader never resends a lost TimeoutNow",
-            )
-            .at(sizes::TRANSFER),
-        Code::rewriting(compares_with_length)
-            .named(
-                "transfer-compares-length",
-                names::HANDS_OVER,
-                "a transfer compares the match index with the log's length",
-            )
-            .at(sizes::TRANSFER),
-        Code::rewriting(asks_as_others_do)
-            .named(
-                "no-vote-in-transfer",
-                names::TAKES_OVER,
-                "followers deny votes to the target of a transfer",
-            )
-            .at(sizes::TRANSFER),
+            .at("retries"),
     ]
 }
 
@@ -176,104 +117,36 @@ fn names_the_next_session<M: StateMachine>(
     effects
 }
 
-fn sends_no_sessions<M: StateMachine>(
-    _: &State<M>,
-    _: &State<M>,
-    effects: Effects<M>,
-) -> Effects<M> {
-    each_sent(effects, |message| {
-        if let Message::InstallSnapshot { chunk, .. } = message
-            && let Chunk::Sessions(sessions) = chunk
-        {
-            *sessions = Sessions::default();
+fn overwrites_for_a_retry(server: &mut State<Machine>, input: &mut Input<Raft<Machine>>) {
+    let last = server.log.last();
+    if let (Input::Submit(Request::Propose(_)), Role::Leader(_)) = (input, &server.role)
+        && last.index > server.commit
+    {
+        server.log.truncate(last.index - 1);
+        server.log.append(Batch::new(last.term, vec![Entry::NoOp]));
+    }
+}
+
+fn replicates_no_origins(_: &mut State<Machine>, input: &mut Input<Raft<Machine>>) {
+    if let Input::Receive { message, .. } = input
+        && let Message::AppendEntries { entries, .. } = message
+    {
+        let mut stripped = Vec::new();
+        for batch in entries.batches() {
+            let mut own = batch.to_vec();
+            for entry in &mut own {
+                if let Entry::Command { origin, .. } = entry {
+                    *origin = None;
+                }
+            }
+            stripped.push(Batch::new(batch.term(), own));
         }
-    })
-}
-
-/// Recovery drops the entries after the snapshot, and relabels the snapshot as if it included them.
-fn restores_snapshot_alone<M: StateMachine>(_: ProcessId, disk: &mut Durable<M>) {
-    let last = disk.log.last();
-    if let Some(snapshot) = &mut disk.snapshot {
-        Arc::make_mut(snapshot).last = last;
-        disk.log = Log::after(last);
+        *entries = stripped.into_iter().collect();
     }
 }
 
-fn is_probing<M: StateMachine>(message: &Message<M>) -> bool {
-    matches!(message, Message::AppendEntries { previous, .. } if is_probe(previous.index))
-}
-
-fn resends_without_asking<M: StateMachine>(
-    _: &State<M>,
-    after: &State<M>,
-    mut effects: Effects<M>,
-) -> Effects<M> {
-    for effect in &mut effects {
-        if let (Effect::Send { to, message }, Some(leader)) = (effect, leader(after))
-            && let Sending::Snapshot(sent) = &leader.progress[*to].sending
-            && matches!(message, Message::AppendEntries { .. })
-            && let Some(part) = sent.snapshot.part(sent.received)
-        {
-            *message = Message::InstallSnapshot {
-                term: after.term,
-                last: part.last,
-                number: part.number,
-                chunks: part.chunks,
-                chunk: part.chunk,
-                round: leader.round,
-            };
-        }
+wrong_rule!(ReadsBeforeOwnEntry for raft:
+    fn read_index(&self, commit: Index, _: Index) -> Index {
+        commit
     }
-    effects
-}
-
-/// The leader sends `TimeoutNow` only in the step in which a target with its whole log is found.
-fn tells_once<M: StateMachine>(
-    before: &State<M>,
-    after: &State<M>,
-    effects: Effects<M>,
-) -> Effects<M> {
-    let ready_target = |server: &State<M>| {
-        let leader = leader(server)?;
-        let target = leader.transfer?.to?;
-        (leader.progress[target].matched == server.log.last().index).then_some(target)
-    };
-    let mut effects = unsent(effects, |it| matches!(it, Message::TimeoutNow { .. }));
-    if let (None, Some(to)) = (ready_target(before), ready_target(after)) {
-        let message = Message::TimeoutNow { term: after.term };
-        effects.push(Effect::Send { to, message });
-    }
-    effects
-}
-
-/// After a compaction, a log's length is less than its last index.
-fn compares_with_length<M: StateMachine>(
-    _: &State<M>,
-    after: &State<M>,
-    mut effects: Effects<M>,
-) -> Effects<M> {
-    if let Some(leader) = leader(after) {
-        let length = after.log.entries().count() as Index;
-        effects.retain(|effect| match effect {
-            Effect::Send {
-                to,
-                message: Message::TimeoutNow { .. },
-            } => leader.progress[*to].matched == length,
-            _ => true,
-        });
-    }
-    effects
-}
-
-/// The target sends an ordinary `RequestVote`, which servers that follow the old leader ignore.
-fn asks_as_others_do<M: StateMachine>(
-    _: &State<M>,
-    _: &State<M>,
-    effects: Effects<M>,
-) -> Effects<M> {
-    each_sent(effects, |message| {
-        if let Message::RequestVoteInTransfer { term, last } = *message {
-            *message = Message::RequestVote { term, last };
-        }
-    })
-}
+);

@@ -1,21 +1,88 @@
 //! Bugs in Raft's elections.
 
-use quorate::protocol::{Effect, ProcessId, ProcessSet};
+use quorate::protocol::{Effect, Input, ProcessId, ProcessSet};
 use quorate::raft::{
-    Configuration, Message, Position, Published, Purpose, Role, Rules, State, StateMachine, Term,
-    Timer,
+    Configuration, Follower, Message, Position, Published, Purpose, Role, Rules, State,
+    StateMachine, Term, Timer,
+};
+use quorate_actors::assertions::leaders::KEEPS_LEADER;
+use quorate_actors::logs::mutants::properties::{KEEPS_OFFICE, SETTLES};
+use quorate_actors::logs::mutants::summaries::{STAYS, STICKS};
+use quorate_actors::logs::mutants::timers::renew;
+use quorate_actors::{with_constant, with_rule};
+
+use super::super::assertions::names;
+use super::{
+    AnyLogWillDo, Bug, ELECTION_SAFETY, Effects, IgnoresVotedFor, Mutants, NeedsAll, Raft,
+    each_sent,
 };
 
-use super::{Code, Effects, Mutant, each_sent};
-use crate::assertions::leaders::KEEPS_LEADER;
-use crate::mutants::{SETTLES, with_constant, with_rule};
-use crate::raft::assertions::names;
-use crate::sizes::{self, TWO_DEPLOYED_SERVERS};
-
-const ELECTION_SAFETY: &str = "Election Safety";
-
-pub fn terms_and_votes<M: StateMachine>() -> Vec<Mutant<M>> {
+pub fn terms_and_votes<M: StateMachine>() -> Mutants<M> {
     vec![
+        Bug::<M>::overriding(
+            IgnoresVotedFor::RULE,
+            &IgnoresVotedFor,
+        )
+        .named(
+            "votes-twice",
+            "Election Safety",
+            "a server votes for every candidate of its term",
+        ),
+        Bug::<M>::overriding(
+            AnyLogWillDo::RULE,
+            &AnyLogWillDo,
+        )
+        .named(
+            "votes-for-stale-logs",
+            "Leader Completeness",
+            "a server votes without comparing logs",
+        ),
+        // This mutant counts a duplicated vote twice. `votes` is a set and would ignore the
+        // duplicate, so the mutant changes the vote's sender to a server that is not in the set.
+        Bug::<M>::tampering(|server, input| {
+            if let Input::Receive {
+                from,
+                message: Message::Vote { .. },
+            } = input
+                && let Role::Candidate { votes } = server.role
+                && votes.contains(*from)
+            {
+                *from = (0..)
+                    .map(ProcessId)
+                    .find(|it| !votes.contains(*it))
+                    .expect("it has no majority");
+            }
+        })
+        .named(
+            "counts-a-vote-twice",
+            "Election Safety",
+            "a candidate counts a duplicated vote again",
+        )
+        .at("five-servers"),
+        with_rule!(
+            Rules,
+            fn counts_vote(&self, _: Term, _: Term, granted: bool) -> bool {
+                granted
+            }
+        )
+        .named(
+            "counts-old-votes",
+            "Election Safety",
+            "a candidate counts the votes of earlier terms",
+        )
+        .at("four-terms"),
+        with_rule!(
+            Rules,
+            fn is_up_to_date(&self, candidate: Position, own: Position) -> bool {
+                candidate.index >= own.index
+            }
+        )
+        .named(
+            "elects-the-longest-log",
+            "Leader Completeness",
+            "a voter compares only the lengths of logs",
+        )
+        .at("four-terms"),
         // The server votes once for a higher term, but its vote has the old term and does not count.
         with_rule!(
             Rules,
@@ -27,7 +94,7 @@ pub fn terms_and_votes<M: StateMachine>() -> Vec<Mutant<M>> {
             }
         )
         .named("never-adopts-term", SETTLES, "a server never adopts a higher term")
-        .at(TWO_DEPLOYED_SERVERS),
+        .at("two-deployed-servers"),
         with_rule!(
             Rules,
             fn term(&self, _: Term, heard: Term) -> Term {
@@ -35,7 +102,7 @@ pub fn terms_and_votes<M: StateMachine>() -> Vec<Mutant<M>> {
             }
         )
         .named("adopts-any-term", names::TERMS_GROW, "a server adopts any term, even a lower one")
-        .at(TWO_DEPLOYED_SERVERS),
+        .at("two-deployed-servers"),
         with_rule!(
             Rules,
             fn counts_vote(&self, current: Term, answered: Term, _: bool) -> bool {
@@ -43,7 +110,7 @@ pub fn terms_and_votes<M: StateMachine>() -> Vec<Mutant<M>> {
             }
         )
         .named("counts-refusals", ELECTION_SAFETY, "a candidate counts rejections as votes")
-        .at(TWO_DEPLOYED_SERVERS),
+        .at("two-deployed-servers"),
         with_rule!(
             Rules,
             fn is_quorum(&self, all: &Configuration, _: Purpose, servers: ProcessSet) -> bool {
@@ -51,7 +118,7 @@ pub fn terms_and_votes<M: StateMachine>() -> Vec<Mutant<M>> {
             }
         )
         .named("half-is-a-quorum", ELECTION_SAFETY, "half of the servers count as a quorum")
-        .at(TWO_DEPLOYED_SERVERS),
+        .at("two-deployed-servers"),
         with_rule!(
             Rules,
             fn is_quorum(&self, all: &Configuration, _: Purpose, servers: ProcessSet) -> bool {
@@ -60,7 +127,7 @@ pub fn terms_and_votes<M: StateMachine>() -> Vec<Mutant<M>> {
             }
         )
         .named("counts-peers-only", names::ELECTED, "the quorum size ignores the server itself")
-        .at(TWO_DEPLOYED_SERVERS),
+        .at("two-deployed-servers"),
         with_rule!(
             Rules,
             fn is_up_to_date(&self, candidate: Position, own: Position) -> bool {
@@ -68,7 +135,7 @@ pub fn terms_and_votes<M: StateMachine>() -> Vec<Mutant<M>> {
             }
         )
         .named("length-before-term", "Leader Completeness", "the up-to-date check puts length before term")
-        .at(sizes::THREE_TERMS),
+        .at("three-terms"),
         with_rule!(
             Rules,
             fn is_up_to_date(&self, candidate: Position, own: Position) -> bool {
@@ -76,10 +143,10 @@ pub fn terms_and_votes<M: StateMachine>() -> Vec<Mutant<M>> {
             }
         )
         .named("wants-a-longer-log", SETTLES, "a voter rejects an equally up-to-date log")
-        .at(TWO_DEPLOYED_SERVERS),
+        .at("two-deployed-servers"),
         with_constant!(Rules, fn first_votes(ProcessId, ProcessSet) -> ProcessSet = ProcessSet::default())
             .named("does-not-count-itself", SETTLES, "a candidate does not count its own vote")
-            .at(TWO_DEPLOYED_SERVERS),
+            .at("two-deployed-servers"),
         with_rule!(
             Rules,
             fn vote_in_new_term(&self, voted_for: Option<ProcessId>) -> Option<ProcessId> {
@@ -87,7 +154,7 @@ pub fn terms_and_votes<M: StateMachine>() -> Vec<Mutant<M>> {
             }
         )
         .named("keeps-its-vote", SETTLES, "a server keeps votedFor in a new term")
-        .at(TWO_DEPLOYED_SERVERS),
+        .at("two-deployed-servers"),
         with_rule!(
             Rules,
             fn may_vote(&self, own: Term, asked: Term, vote: Option<ProcessId>, to: ProcessId) -> bool {
@@ -95,42 +162,94 @@ pub fn terms_and_votes<M: StateMachine>() -> Vec<Mutant<M>> {
             }
         )
         .named("votes-in-odd-terms", names::REFUSES, "a server votes only in odd terms")
-        .at(TWO_DEPLOYED_SERVERS),
-        Code::rewriting(votes_in_next_term)
+        .at("two-deployed-servers"),
+        Bug::rewriting(votes_in_next_term)
             .named("votes-in-next-term", names::TERMS, "a vote has the term after the voter's")
-            .at(TWO_DEPLOYED_SERVERS),
-        Code::rewriting(overstates_its_log)
+            .at("two-deployed-servers"),
+        Bug::rewriting(overstates_its_log)
             .named("overstates-its-log", names::CAMPAIGNS, "a candidate claims one more entry than it has")
-            .at(TWO_DEPLOYED_SERVERS),
-        Code::rewriting(vote_keeps_timer)
+            .at("two-deployed-servers"),
+        Bug::rewriting(vote_keeps_timer)
             .named("vote-keeps-timer", names::RESTARTS_TIMER, "a server does not restart its election timer when it grants a vote")
-            .at(TWO_DEPLOYED_SERVERS),
+            .at("two-deployed-servers"),
     ]
 }
 
-pub fn extensions<M: StateMachine>() -> Vec<Mutant<M>> {
+/// Bugs in Pre-Vote, CheckQuorum, stickiness and tie-breaking.
+pub fn extensions<M: StateMachine>() -> Mutants<M> {
     vec![
-        Code::rewriting(pre_candidates_refuse)
+        Bug::rewriting(pre_candidates_refuse)
             .named("pre-candidates-refuse", SETTLES, "pre-candidates deny each other pre-votes")
-            .at(TWO_DEPLOYED_SERVERS),
-        Code::rewriting(pre_vote_skips_log_check)
+            .at("two-deployed-servers"),
+        Bug::rewriting(pre_vote_skips_log_check)
             .named("pre-vote-skips-log-check", names::VOTES, "a server without a leader grants every pre-vote")
-            .at(TWO_DEPLOYED_SERVERS),
+            .at("two-deployed-servers"),
         with_constant!(Rules, fn campaigns_after_deferring(bool) -> bool = true)
             .named("resumes-without-quorum", names::PRE_VOTES, "a pre-candidate that has deferred campaigns without a quorum of pre-votes")
-        .at(TWO_DEPLOYED_SERVERS),
+        .at("two-deployed-servers"),
         with_constant!(Rules, fn hears_candidates(bool) -> bool = true)
             .named("hears-candidates", names::STAYS, "a server with a live leader supports other candidates")
-            .at(TWO_DEPLOYED_SERVERS),
+            .at("two-deployed-servers"),
         with_constant!(Rules, fn forgets_responses(bool) -> bool = true)
             .named("forgets-responses", KEEPS_LEADER, "a quorum must respond within one heartbeat interval")
-            .at(sizes::QUORUM_OF_FOUR),
+            .at("quorum-of-four"),
         with_constant!(Rules, fn defers_to((Position, ProcessId), (Position, ProcessId)) -> bool = false)
             .named("never-defers", names::DEFERS, "a pre-candidate campaigns against a better rival")
-            .at(TWO_DEPLOYED_SERVERS),
+            .at("two-deployed-servers"),
         with_constant!(Rules, fn campaigns_after_deferring(bool) -> bool = false)
             .named("gives-up-for-rival", names::RESUMES, "a pre-candidate that has deferred discards its pre-votes")
-            .at(TWO_DEPLOYED_SERVERS),
+            .at("two-deployed-servers"),
+        with_rule!(
+            Rules,
+            fn first_votes(&self, _: ProcessId, pre_votes: ProcessSet) -> ProcessSet {
+                pre_votes
+            }
+        )
+        .named(
+            "counts-pre-votes",
+            "Election Safety",
+            "Pre-Vote: a candidate counts pre-votes as votes",
+        )
+        .at("lost-writes"),
+        with_constant!(Rules, fn leads_on(u16, u16) -> bool = true)
+            .named("never-steps-down", SETTLES, STAYS)
+            .at("deaf"),
+        Bug::<M>::retiming(|server, input, timers, range| {
+            if let Input::Receive { message, .. } = input
+                && let Message::RequestPreVote { .. } = message
+                && let Role::Follower(Follower { leader: Some(_) }) = server.role
+            {
+                renew::<Raft<M>>(timers, range);
+            }
+        })
+        .named("sticks-to-a-dead-leader", SETTLES, STICKS)
+        .at("deployed"),
+        // The first server wins every tie, so the others defer to it.
+        Bug::<M>::retiming(|server, input, timers, range| {
+            if let Input::Receive { from, message } = input
+                && let Message::RequestPreVote { term, last } = *message
+                && let Role::PreCandidate { .. } = server.role
+                && (*from, term, last) == (ProcessId(0), server.term, server.log.last())
+            {
+                timers.push((Timer::Election, Some(range(&Timer::Election))));
+            }
+        })
+        .named(
+            "keeps-deferring",
+            SETTLES,
+            "tie-breaking: a pre-candidate defers to its rival at every request",
+        )
+        .at("deaf"),
+        Bug::overriding(
+            &["is_quorum"],
+            &NeedsAll(Purpose::Leading) as &dyn Rules,
+        )
+        .named(
+            "needs-every-response",
+            KEEPS_OFFICE,
+            "CheckQuorum: a leader steps down unless every server responds",
+        )
+        .at("broken-link-1-2"),
     ]
 }
 

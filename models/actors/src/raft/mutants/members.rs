@@ -1,38 +1,37 @@
-//! Bugs in Raft's membership changes, for any state machine.
+//! Bugs in Raft's membership changes.
 
 use std::sync::Arc;
 
 use quorate::protocol::{Effect, Input, ProcessId, ProcessSet};
 use quorate::raft::{
-    self, Chunk, Configuration, Durable, Index, Members, Membership, OrMembership, Published,
+    Chunk, Configuration, Durable, Index, Log, Members, Membership, OrMembership, Published,
     Purpose, Request, Rules, Snapshot, Stage, State, StateMachine, Timer, WithMembers,
 };
+use quorate_actors::logs::mutants::Machine;
+use quorate_actors::logs::mutants::properties::{
+    ADVANCES, AGREE, CATCHES_UP, LINEARIZABLE, QUORUM, RESPONDS,
+};
+use quorate_actors::service::membership::{self, memberships};
+use quorate_actors::{with_constant, with_rule, wrong_rule};
 
-use super::{ADVANCES, AGREE, CATCHES_UP, LINEARIZABLE, QUORUM, RESPONDS};
-use super::{Code, Mutant, with_constant, with_rule};
-use crate::features::pairs;
-use crate::service::membership::{self, memberships};
-use crate::sizes::scenarios as sizes;
+use super::super::assertions::names;
+use super::{Bug, Mutants, Raft};
 
 const ELECTABLE: &str = "a server that could win an election has every committed entry";
 const CAN_ELECT: &str = "every quorum can elect one of its servers";
 
-type Raft<M> = super::Raft<WithMembers<M>>;
-type Own<M> = Code<Raft<M>, dyn Rules>;
-type Mutants<M> = Vec<Mutant<Raft<M>, dyn Rules>>;
 type Server<M> = State<WithMembers<M>>;
 type Disk<M> = Durable<WithMembers<M>>;
 
-/// The mutants, on a log that replicates `M` and the membership.
-pub fn all<M: StateMachine>() -> Mutants<M> {
-    itertools::concat([changes(), quorums(), roles(), disks()])
+pub fn all() -> Mutants<Machine> {
+    itertools::concat([changes(), quorums(), shortcuts(), roles(), disks()])
 }
 
 /// Bugs in the stages of a change.
-fn changes<M: StateMachine>() -> Mutants<M> {
+fn changes() -> Mutants<Machine> {
     vec![
         with_rule!(
-            raft::Rules,
+            Rules,
             fn after_catch_up(&self, membership: Membership) -> Membership {
                 membership.finished()
             }
@@ -42,9 +41,9 @@ fn changes<M: StateMachine>() -> Mutants<M> {
             QUORUM,
             "the new voters replace the old ones in one step",
         )
-        .at(sizes::REMOVAL),
+        .at("removal"),
         with_rule!(
-            raft::Rules,
+            Rules,
             fn is_caught_up(&self, _: Index, _: Index, _: u64) -> bool {
                 true
             }
@@ -54,9 +53,9 @@ fn changes<M: StateMachine>() -> Mutants<M> {
             RESPONDS,
             "a new server becomes a voter although it has never responded",
         )
-        .at(sizes::ABSENT_LEARNER),
+        .at("absent-learner"),
         with_rule!(
-            raft::Rules,
+            Rules,
             fn continues_change(&self, members: &Members, is_new_leader: bool) -> bool {
                 members.is_committed && !(is_new_leader && members.latest.stage == Stage::Joint)
             }
@@ -66,9 +65,9 @@ fn changes<M: StateMachine>() -> Mutants<M> {
             CATCHES_UP,
             "a new leader does not leave the joint membership",
         )
-        .at(pairs::of_logs("liveness,removed-leader")),
+        .at("liveness+removed-leader"),
         with_rule!(
-            raft::Rules,
+            Rules,
             fn after_catch_up(&self, membership: Membership) -> Membership {
                 let staying = membership.voters.both(membership.next);
                 match membership.servers().without(staying).len() {
@@ -82,9 +81,9 @@ fn changes<M: StateMachine>() -> Mutants<M> {
             membership::THROUGH_JOINT,
             "a new leader changes a single server directly, before its no-op is committed",
         )
-        .at(sizes::REMOVAL),
+        .at("removal"),
         with_rule!(
-            raft::Rules,
+            Rules,
             fn continues_change(&self, members: &Members, is_new_leader: bool) -> bool {
                 members.is_committed || is_new_leader && members.latest.stage == Stage::Joint
             }
@@ -94,9 +93,9 @@ fn changes<M: StateMachine>() -> Mutants<M> {
             membership::ONE_AT_A_TIME,
             "a new leader leaves a joint configuration that is not committed",
         )
-        .at(sizes::REMOVAL),
+        .at("removal"),
         with_rule!(
-            raft::Rules,
+            Rules,
             fn in_effect(&self, members: &Members) -> Membership {
                 members.committed
             }
@@ -106,16 +105,16 @@ fn changes<M: StateMachine>() -> Mutants<M> {
             QUORUM,
             "a server uses the last configuration that it knows to be committed",
         )
-        .at(sizes::REMOVAL),
-        with_constant!(raft::Rules, fn may_lag(usize, usize, bool) -> bool = true)
+        .at("removal"),
+        with_constant!(Rules, fn may_lag(usize, usize, bool) -> bool = true)
             .named(
                 "promotes-before-its-addition",
                 membership::HAS_STORED,
                 "a learner becomes a voter although it lacks the entry that adds it",
             )
-            .at(sizes::CARELESS),
+            .at("careless"),
         with_rule!(
-            raft::Rules,
+            Rules,
             fn may_change(&self, members: &Members, _: Membership) -> bool {
                 members.is_committed
             }
@@ -125,9 +124,9 @@ fn changes<M: StateMachine>() -> Mutants<M> {
             QUORUM,
             "a leader accepts a change that was derived from another configuration",
         )
-        .at(sizes::REMOVAL),
+        .at("removal"),
         with_rule!(
-            raft::Rules,
+            Rules,
             fn may_change(&self, members: &Members, proposed: Membership) -> bool {
                 Published.may_change(members, proposed)
                     || proposed.next.is_empty() && proposed.voters == members.latest.next
@@ -138,9 +137,9 @@ fn changes<M: StateMachine>() -> Mutants<M> {
             membership::HAS_VOTERS,
             "a leader accepts the removal of the last voter",
         )
-        .at(sizes::CARELESS),
+        .at("careless"),
         with_rule!(
-            raft::Rules,
+            Rules,
             fn may_change(&self, members: &Members, mut proposed: Membership) -> bool {
                 let mut members = *members;
                 members.latest.used = members.latest.servers();
@@ -153,15 +152,15 @@ fn changes<M: StateMachine>() -> Mutants<M> {
             membership::NEW_IDS,
             "a leader adds a server under the id of a former member",
         )
-        .at(sizes::CARELESS),
+        .at("careless"),
     ]
 }
 
 /// Bugs in the quorums during a change.
-fn quorums<M: StateMachine>() -> Mutants<M> {
+fn quorums() -> Mutants<Machine> {
     vec![
         with_rule!(
-            raft::Rules,
+            Rules,
             fn has_quorum(
                 &self,
                 membership: Membership,
@@ -180,9 +179,9 @@ fn quorums<M: StateMachine>() -> Mutants<M> {
             QUORUM,
             "the old voters alone commit a joint membership",
         )
-        .at(sizes::MEMBERSHIP),
+        .at("membership"),
         with_rule!(
-            raft::Rules,
+            Rules,
             fn has_quorum(
                 &self,
                 membership: Membership,
@@ -202,9 +201,9 @@ fn quorums<M: StateMachine>() -> Mutants<M> {
             LINEARIZABLE,
             "the new voters alone confirm a read in a joint configuration",
         )
-        .at(sizes::REPLACED_SOLE_VOTER),
+        .at("replaced-sole-voter"),
         with_rule!(
-            raft::Rules,
+            Rules,
             fn has_quorum(
                 &self,
                 membership: Membership,
@@ -224,9 +223,9 @@ fn quorums<M: StateMachine>() -> Mutants<M> {
             ELECTABLE,
             "a learner's acknowledgement counts towards a quorum",
         )
-        .at(sizes::REPLACED_SOLE_VOTER),
+        .at("replaced-sole-voter"),
         with_rule!(
-            raft::Rules,
+            Rules,
             fn has_quorum(
                 &self,
                 membership: Membership,
@@ -245,15 +244,15 @@ fn quorums<M: StateMachine>() -> Mutants<M> {
             CATCHES_UP,
             "an outgoing voter's vote does not count in a joint configuration",
         )
-        .at(pairs::of_logs("liveness,removed-leader")),
+        .at("liveness+removed-leader"),
     ]
 }
 
 /// Bugs in who may campaign and lead.
-fn roles<M: StateMachine>() -> Mutants<M> {
+fn roles() -> Mutants<Machine> {
     vec![
         with_rule!(
-            raft::Rules,
+            Rules,
             fn may_campaign(&self, server: ProcessId, members: &Members) -> bool {
                 members.latest.voting().contains(server)
                     || members.previous.voting().contains(server)
@@ -264,9 +263,9 @@ fn roles<M: StateMachine>() -> Mutants<M> {
             membership::CAMPAIGNS,
             "a learner never campaigns, although its log blocks all other candidates",
         )
-        .at(sizes::CARELESS),
+        .at("careless"),
         with_rule!(
-            raft::Rules,
+            Rules,
             fn may_campaign(&self, server: ProcessId, members: &Members) -> bool {
                 members.latest.servers().contains(server)
             }
@@ -276,9 +275,9 @@ fn roles<M: StateMachine>() -> Mutants<M> {
             CAN_ELECT,
             "a server stops campaigning before its removal is committed",
         )
-        .at(sizes::CARELESS),
+        .at("careless"),
         with_rule!(
-            raft::Rules,
+            Rules,
             fn may_campaign(&self, server: ProcessId, members: &Members) -> bool {
                 members.latest.used.contains(server)
             }
@@ -288,57 +287,105 @@ fn roles<M: StateMachine>() -> Mutants<M> {
             membership::RETIRES,
             "a server campaigns although it knows that it is removed",
         )
-        .at(sizes::CARELESS),
-        with_constant!(raft::Rules, fn resigns(ProcessId, &Members) -> bool = false)
+        .at("careless"),
+        with_constant!(Rules, fn resigns(ProcessId, &Members) -> bool = false)
             .named(
                 "never-resigns",
                 CATCHES_UP,
                 "a leader stays in office after its removal is committed",
             )
-            .at(pairs::of_logs("liveness,removed-leader")),
-        with_constant!(raft::Rules, fn hears_candidates(bool) -> bool = true)
+            .at("liveness+removed-leader"),
+        with_constant!(Rules, fn hears_candidates(bool) -> bool = true)
             .named(
                 "hears-removed-servers",
                 membership::UNDISTURBED,
                 "a server that has a leader supports a removed server's campaign",
             )
-            .at(sizes::CARELESS),
-        Own::<M>::rewriting(keeps_minimum_timeout_running)
+            .at("careless"),
+        Bug::<Machine>::rewriting(keeps_minimum_timeout_running)
             .named(
                 "minimum-timeout-runs-on",
                 membership::MINIMUM_RESTARTS,
                 "the leader's messages do not restart the minimum election timeout",
             )
-            .at(sizes::CARELESS),
+            .at("careless"),
     ]
 }
 
 /// Bugs in the membership that a restart recovers.
-fn disks<M: StateMachine>() -> Mutants<M> {
+fn disks() -> Mutants<Machine> {
     vec![
-        Own::<M>::recovering(wipes_removed_server)
+        Bug::<Machine>::recovering(wipes_removed_server)
             .named(
                 "wiped-member-returns",
                 ADVANCES,
                 "a removed server returns under its old id with an empty disk",
             )
-            .at(sizes::MEMBERSHIP),
-        Own::<M>::tampering(stores_latest_in_snapshot)
+            .at("membership"),
+        Bug::<Machine>::tampering(stores_latest_in_snapshot)
             .named(
                 "snapshot-has-uncommitted",
                 AGREE,
                 "a snapshot stores a configuration that is not committed",
             )
-            .at(sizes::MEMBERSHIP),
-        Own::<M>::recovering(forgets_snapshot_membership)
+            .at("membership"),
+        Bug::<Machine>::recovering(forgets_snapshot_membership)
             .named(
                 "restarts-with-first-voters",
                 AGREE,
                 "a server that restarts from a snapshot uses the first voters",
             )
-            .at(sizes::MEMBERSHIP),
+            .at("membership"),
     ]
 }
+
+/// Bugs that let a leader act without a quorum during a change.
+fn shortcuts() -> Mutants<Machine> {
+    vec![
+        Bug::<Machine>::overriding(ReadsAloneWhileJoint::RULE, &ReadsAloneWhileJoint)
+            .named(
+                "reads-alone-while-joint",
+                names::READS,
+                "during a joint membership, a leader serves reads without confirming that it leads",
+            )
+            .at("reads+removed-leader"),
+        Bug::<Machine>::overriding(SoleVoterDecides::RULE, &SoleVoterDecides)
+            .named(
+                "sole-voter-decides",
+                QUORUM,
+                "the only old voter commits a joint membership without the new voters",
+            )
+            .at("liveness+new-member"),
+        Bug::<Machine>::overriding(SoleVoterReadsAlone::RULE, &SoleVoterReadsAlone)
+            .named(
+                "sole-voter-reads-alone",
+                LINEARIZABLE,
+                "a leader confirms no read if there is one voter, even if that is another server",
+            )
+            .at("replaced-sole-voter"),
+    ]
+}
+
+wrong_rule!(ReadsAloneWhileJoint for raft:
+    fn has_quorum(&self, membership: Membership, purpose: Purpose, servers: ProcessSet) -> bool {
+        purpose == Purpose::Reading && membership.stage == Stage::Joint
+            || Published.has_quorum(membership, purpose, servers)
+    }
+);
+
+wrong_rule!(SoleVoterDecides for raft:
+    fn has_quorum(&self, membership: Membership, purpose: Purpose, servers: ProcessSet) -> bool {
+        membership.voters.len() == 1 && membership.voters.without(servers).is_empty()
+            || Published.has_quorum(membership, purpose, servers)
+    }
+);
+
+wrong_rule!(SoleVoterReadsAlone for raft:
+    fn has_quorum(&self, membership: Membership, purpose: Purpose, servers: ProcessSet) -> bool {
+        purpose == Purpose::Reading && membership.voters.len() == 1
+            || Published.has_quorum(membership, purpose, servers)
+    }
+);
 
 fn is_majority(voters: ProcessSet, purpose: Purpose, servers: ProcessSet) -> bool {
     Published.has_quorum(Membership::new(voters), purpose, servers)
@@ -356,16 +403,19 @@ fn set_membership<M: StateMachine>(
 }
 
 /// Replaces the snapshot's membership by the last one in `log`, which may be uncommitted.
-pub fn store_latest<M: StateMachine>(
+fn store_latest<M: StateMachine>(
     snapshot: &mut Arc<Snapshot<WithMembers<M>>>,
-    log: &raft::Log<OrMembership<M::Command>>,
+    log: &Log<OrMembership<M::Command>>,
 ) {
     if let Some((_, latest)) = memberships::<WithMembers<M>>(log).last() {
         set_membership(snapshot, Some(latest));
     }
 }
 
-fn stores_latest_in_snapshot<M: StateMachine>(server: &mut Server<M>, input: &mut Input<Raft<M>>) {
+fn stores_latest_in_snapshot<M: StateMachine>(
+    server: &mut Server<M>,
+    input: &mut Input<Raft<WithMembers<M>>>,
+) {
     if let (Input::Submit(Request::Compact), Some(taken)) = (input, &mut server.taken) {
         store_latest(taken, &server.log);
     }
@@ -398,8 +448,8 @@ fn wipes_removed_server<M: StateMachine>(me: ProcessId, disk: &mut Disk<M>) {
 fn keeps_minimum_timeout_running<M: StateMachine>(
     before: &Server<M>,
     after: &Server<M>,
-    mut effects: Vec<Effect<Raft<M>>>,
-) -> Vec<Effect<Raft<M>>> {
+    mut effects: Vec<Effect<Raft<WithMembers<M>>>>,
+) -> Vec<Effect<Raft<WithMembers<M>>>> {
     if before.role == after.role {
         effects.retain(|effect| !matches!(effect, Effect::SetTimer(Timer::Silence)));
     }

@@ -1,29 +1,153 @@
-//! Bugs in how Raft replicates its log, and in what it keeps on disk.
+//! Bugs in how Raft replicates and commits its entries.
 
-use quorate::mutant::unforced;
-use quorate::protocol::{Input, ProcessId};
-use quorate::raft::{Index, Message, Record, Role, Rules, Sending, State, StateMachine, Term};
+use quorate::protocol::{Input, ProcessId, ProcessSet};
+use quorate::raft::{
+    Batch, Configuration, Entry, Index, Message, Purpose, Request, Role, Rules, Sending, State,
+    StateMachine, Term,
+};
+use quorate_actors::assertions::leaders::WITHIN_LIMITS;
+use quorate_actors::logs::mutants::Forged;
+use quorate_actors::logs::mutants::properties::{APPLIES, REACHED_APPLY, SETTLES};
+use quorate_actors::logs::mutants::timers::leak;
+use quorate_actors::{with_constant, with_rule};
 
-use super::{Code, Effects, Mutant, each_sent, unsent};
-use crate::assertions::leaders::WITHIN_LIMITS;
-use crate::mutants::timers::APPLIES;
-use crate::mutants::{SETTLES, with_constant, with_rule};
-use crate::raft::assertions::names;
-use crate::sizes::{self, TWO_DEPLOYED_SERVERS};
+use super::super::assertions::names;
+use super::{
+    Bug, Effects, LEADER_COMPLETENESS, Mutants, NeedsAll, Raft, STATE_MACHINE_SAFETY, each_sent,
+    unsent,
+};
 
-const ELECTION_SAFETY: &str = "Election Safety";
-const LEADER_COMPLETENESS: &str = "Leader Completeness";
-const STATE_MACHINE_SAFETY: &str = "State Machine Safety";
-
-pub fn replication<M: StateMachine>() -> Vec<Mutant<M>> {
+/// Bugs in the commit index.
+pub fn commits<M: StateMachine>() -> Mutants<M> {
     vec![
+        with_rule!(
+            Rules,
+            fn is_quorum(&self, voters: &Configuration, purpose: Purpose, set: ProcessSet) -> bool {
+                purpose == Purpose::Commitment && !set.is_empty() || voters.is_quorum(set)
+            }
+        )
+        .named(
+            "commits-alone",
+            "State Machine Safety",
+            "a leader commits an entry that only it has",
+        ),
+        with_constant!(Rules, fn commits_to(Index, Index) -> Index = 0).named(
+            "ignores-commit-index",
+            SETTLES,
+            "a follower ignores the leader's commit index",
+        ),
+        with_rule!(
+            Rules,
+            fn is_quorum(&self, voters: &Configuration, purpose: Purpose, set: ProcessSet) -> bool {
+                voters.is_quorum(set)
+                    && (purpose != Purpose::Commitment || voters.voters.without(set).is_empty())
+            }
+        )
+        .named(
+            "needs-all-servers",
+            SETTLES,
+            "a leader commits only the entries that every server has",
+        ),
+        with_constant!(Rules, fn commits(Term, Term) -> bool = true)
+            .named(
+                "figure-8",
+                "Leader Completeness",
+                "a leader commits an entry of an earlier term by counting its replicas",
+            )
+            .at("four-terms"),
+        with_rule!(
+            Rules,
+            fn commits_to(&self, leader: Index, _: Index) -> Index {
+                leader
+            }
+        )
+        .named(
+            "heartbeat-commits-too-much",
+            "State Machine Safety",
+            "a heartbeat commits a follower's entries beyond those that match",
+        )
+        .at("heartbeats"),
+        with_rule!(
+            Rules,
+            fn is_quorum(&self, voters: &Configuration, purpose: Purpose, set: ProcessSet) -> bool {
+                purpose == Purpose::Commitment && set.len() > 1 || voters.is_quorum(set)
+            }
+        )
+        .named(
+            "commits-two-copies",
+            "Leader Completeness",
+            "a leader commits an entry once one follower has it",
+        )
+        .at("five-servers"),
+        Bug::overriding(&["is_quorum"], &NeedsAll(Purpose::Commitment) as &dyn Rules)
+            .named(
+                "waits-for-every-server",
+                REACHED_APPLY,
+                "a leader commits an entry only once every server has it",
+            )
+            .at("broken-link-1-2"),
+        with_rule!(
+            Rules,
+            fn commits_to(&self, _: Index, last_new: Index) -> Index {
+                last_new
+            }
+        )
+        .named(
+            "commits-what-arrives",
+            names::COMMITS,
+            "a follower commits each entry as soon as it has it",
+        )
+        .at("two-commands"),
+        Bug::rewriting(heartbeats_without_commit)
+            .named(
+                "heartbeat-without-commit",
+                SETTLES,
+                "a follower takes no commit index from a heartbeat",
+            )
+            .at("two-deployed-servers"),
+    ]
+}
+
+/// Bugs in appending and acknowledging entries, and in the leader's window.
+pub fn entries<M: Forged>() -> Mutants<M> {
+    vec![
+        Bug::<M>::tampering(|server, input| {
+            let is_command = matches!(input, Input::Submit(Request::Propose(_)));
+            if is_command && matches!(server.role, Role::Leader(_)) && server.commit == 0 {
+                let entry = Entry::Command {
+                    origin: None,
+                    command: M::command(0),
+                };
+                server.log.truncate(server.log.last().index - 1);
+                server.log.append(Batch::new(server.term, vec![entry]));
+            }
+        })
+        .named(
+            "overwrites-its-log",
+            "Leader Append-Only",
+            "a leader overwrites its last uncommitted entry",
+        ),
+        with_rule!(
+            Rules,
+            fn replaces_from(&self, _: Index, _: Option<Index>) -> Option<Index> {
+                None
+            },
+            fn matches(&self, here: Option<Term>, _: Term) -> bool {
+                here.is_some()
+            }
+        )
+        .named(
+            "compares-no-terms",
+            "Log Matching",
+            "a follower compares only the indexes of entries, not their terms",
+        ),
         with_constant!(Rules, fn counts_answer(Term, Term) -> bool = true)
             .named(
                 "counts-earlier-answers",
                 names::TRACKS,
                 "a leader counts acknowledgements from earlier terms",
             )
-            .at(TWO_DEPLOYED_SERVERS),
+            .at("two-deployed-servers"),
         with_rule!(
             Rules,
             fn replaces_from(&self, previous: Index, _: Option<Index>) -> Option<Index> {
@@ -35,15 +159,15 @@ pub fn replication<M: StateMachine>() -> Vec<Mutant<M>> {
             LEADER_COMPLETENESS,
             "a follower truncates its log without a conflict",
         )
-        .at(sizes::ONE_COMMAND),
+        .at("one-command"),
         with_constant!(Rules, fn replaces_from(Index, Option<Index>) -> Option<Index> = None)
             .named(
                 "never-replaces",
                 STATE_MACHINE_SAFETY,
                 "a follower never replaces conflicting entries",
             )
-            .at(sizes::FOUR_TERMS),
-        Code::<M>::tampering(|server, input| {
+            .at("four-terms"),
+        Bug::<M>::tampering(|server, input| {
             if let Input::Receive { message, .. } = input
                 && let Message::AppendEntries { term, .. } = message
                 && *term > server.term
@@ -56,7 +180,7 @@ pub fn replication<M: StateMachine>() -> Vec<Mutant<M>> {
             names::KEEPS_LOG,
             "a follower deletes its uncommitted entries when a new leader reaches it",
         )
-        .at(sizes::ONE_COMMAND),
+        .at("one-command"),
         with_rule!(
             Rules,
             fn matches(&self, here: Option<Term>, _: Term) -> bool {
@@ -68,34 +192,22 @@ pub fn replication<M: StateMachine>() -> Vec<Mutant<M>> {
             "Log Matching",
             "a follower does not check prevLogTerm",
         )
-        .at(sizes::FOUR_TERMS),
-        with_rule!(
-            Rules,
-            fn commits_to(&self, _: Index, last_new: Index) -> Index {
-                last_new
-            }
-        )
-        .named(
-            "commits-what-arrives",
-            names::COMMITS,
-            "a follower commits each entry as soon as it has it",
-        )
-        .at(sizes::TWO_COMMANDS),
-        Code::rewriting(nacks_are_acks)
+        .at("four-terms"),
+        Bug::rewriting(nacks_are_acks)
             .named(
                 "nacks-are-acks",
                 names::ACKNOWLEDGES,
                 "a follower acknowledges entries it rejects",
             )
-            .at(TWO_DEPLOYED_SERVERS),
-        Code::rewriting(confirms_earlier_rounds)
+            .at("two-deployed-servers"),
+        Bug::rewriting(confirms_earlier_rounds)
             .named(
                 "confirms-earlier-rounds",
                 names::ACKNOWLEDGES,
                 "a server treats an old term's request as current",
             )
-            .at(TWO_DEPLOYED_SERVERS),
-        Code::<M>::rewriting(|_, _, effects| {
+            .at("two-deployed-servers"),
+        Bug::<M>::rewriting(|_, _, effects| {
             unsent(effects, |it| matches!(it, Message::NotAppended { .. }))
         })
         .named(
@@ -103,14 +215,7 @@ pub fn replication<M: StateMachine>() -> Vec<Mutant<M>> {
             SETTLES,
             "a follower never reports a log mismatch",
         )
-        .at(TWO_DEPLOYED_SERVERS),
-        Code::rewriting(heartbeats_without_commit)
-            .named(
-                "heartbeat-without-commit",
-                SETTLES,
-                "a follower takes no commit index from a heartbeat",
-            )
-            .at(TWO_DEPLOYED_SERVERS),
+        .at("two-deployed-servers"),
         with_rule!(
             Rules,
             fn frees_window(&self, last: Index, acknowledged: Index) -> bool {
@@ -122,102 +227,25 @@ pub fn replication<M: StateMachine>() -> Vec<Mutant<M>> {
             APPLIES,
             "a lost acknowledgement takes a slot of the leader's window forever",
         )
-        .at(sizes::TWO_COMMANDS),
-        Code::tampering(counts_messages_twice)
+        .at("two-commands"),
+        Bug::tampering(counts_messages_twice)
             .named(
                 "overfills-window",
                 WITHIN_LIMITS,
                 "each input makes a leader count its unacknowledged messages again",
             )
-            .at(sizes::TWO_COMMANDS),
-    ]
-}
-
-pub fn disks<M: StateMachine>() -> Vec<Mutant<M>> {
-    vec![
-        Code::<M>::recovering(|_, disk| disk.voted_for = None)
-            .named(
-                "restart-loses-vote",
-                ELECTION_SAFETY,
-                "a restart loses votedFor",
-            )
-            .at(sizes::ONE_DEPLOYED_TERM),
-        Code::<M>::recovering(|_, disk| (disk.term, disk.voted_for) = (0, None))
-            .named(
-                "restart-loses-term",
-                ELECTION_SAFETY,
-                "a restart loses currentTerm and votedFor",
-            )
-            .at(sizes::ONE_DEPLOYED_TERM),
-        Code::<M>::recovering(|_, disk| disk.log.truncate(0))
-            .named(
-                "restart-loses-log",
-                LEADER_COMPLETENESS,
-                "a restart loses the log",
-            )
-            .at(TWO_DEPLOYED_SERVERS),
-        Code::<M>::recovering(|_, disk| disk.log.truncate(disk.log.last().index.saturating_sub(1)))
-            .named(
-                "restart-loses-last-entry",
-                LEADER_COMPLETENESS,
-                "a restart loses the last log entry",
-            )
-            .at(TWO_DEPLOYED_SERVERS),
-        Code::<M>::rewriting(|_, _, effects| unforced(effects, is_term))
-            .named(
-                "vote-not-forced",
-                ELECTION_SAFETY,
-                "a server sends its vote before it is durable",
-            )
-            .at(TWO_DEPLOYED_SERVERS),
-        Code::<M>::rewriting(|before, after, effects| match (&before.role, &after.role) {
-            (Role::PreCandidate { .. }, Role::Candidate { .. }) => unforced(effects, is_term),
-            _ => effects,
+            .at("two-commands"),
+        Bug::<M>::tampering(|server, _| {
+            if let Role::Leader(leader) = &mut server.role {
+                leak(&mut leader.progress);
+            }
         })
         .named(
-            "pre-vote-term-not-forced",
-            names::FORCES,
-            "after a pre-vote, the new term and vote are not forced",
-        )
-        .at(TWO_DEPLOYED_SERVERS),
-        Code::<M>::rewriting(|_, _, effects| {
-            unforced(effects, |record| matches!(record, Record::Append { .. }))
-        })
-        .named(
-            "entries-not-forced",
-            LEADER_COMPLETENESS,
-            "a follower acknowledges entries before they are durable",
-        )
-        .at(sizes::LOST_WRITES),
-        with_rule!(
-            Rules,
-            fn marks(&self, _: Index, last: Index) -> Index {
-                last
-            }
-        )
-        .named(
-            "marks-all",
-            names::MARKS_COMMITTED,
-            "a server marks uncommitted entries as committed",
-        )
-        .at(sizes::TWO_COMMANDS),
-        with_rule!(
-            Rules,
-            fn persists_commit(&self, _: Index, leader: Index) -> Index {
-                leader
-            }
-        )
-        .named(
-            "marks-leaders-commit",
-            STATE_MACHINE_SAFETY,
-            "a follower persists the leader's commit index, beyond what matches",
-        )
-        .at(sizes::STORED_COMMITS),
+            "leaks-window",
+            APPLIES,
+            "a leader never frees a slot of a follower's window",
+        ),
     ]
-}
-
-fn is_term<M: StateMachine>(record: &Record<M>) -> bool {
-    matches!(record, Record::Term { .. })
 }
 
 fn nacks_are_acks<M: StateMachine>(_: &State<M>, _: &State<M>, effects: Effects<M>) -> Effects<M> {
@@ -277,7 +305,7 @@ fn heartbeats_without_commit<M: StateMachine>(
     })
 }
 
-fn counts_messages_twice<M: StateMachine>(server: &mut State<M>, _: &mut Input<super::Raft<M>>) {
+fn counts_messages_twice<M: StateMachine>(server: &mut State<M>, _: &mut Input<Raft<M>>) {
     let Role::Leader(leader) = &mut server.role else {
         return;
     };
