@@ -8,7 +8,7 @@ use quorate::replication::Response;
 use quorate::replication::quorum::{Message, Phase, Published, State as Memory, Version};
 use quorate_actors::adapter;
 use quorate_checker::check::AnyModel;
-use quorate_models::replication::entry::{ModelParameters, Object};
+use quorate_models::replication::family::{ModelParameters, Object};
 use quorate_models::replication::objects::Reply;
 use quorate_models::replication::quorum::Registers;
 use quorate_models::replication::quorum::parameters::{Parameters, ReadRepair, TagsFrom};

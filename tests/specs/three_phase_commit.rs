@@ -12,9 +12,10 @@ use quorate::three_phase_commit::{
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::Family;
 use quorate_models::atomic_commit::{ALL_COMMIT, History, STABILITY, VALIDITY};
-use quorate_models::three_phase_commit::names::{NON_BLOCKING, NONE_UNCERTAIN, RECOVERED_LEARN};
 use quorate_models::three_phase_commit::parameters::{OnFailure, Parameters, Timers};
-use quorate_models::three_phase_commit::{ThreePhaseCommit, ThreePhaseCommitEntry};
+use quorate_models::three_phase_commit::{
+    NON_BLOCKING, NONE_UNCERTAIN, RECOVERED_LEARN, ThreePhaseCommit, ThreePhaseCommitFamily,
+};
 
 use super::atomic_commit::{
     each, name, output, participants as participants_of, process_ids, request, told,
@@ -68,7 +69,7 @@ impl Spec for ThreePhaseCommitSpec {
     ];
 
     fn check(instance: &Instance) -> Box<dyn AnyModel> {
-        ThreePhaseCommitEntry::model(&parameters(instance))
+        ThreePhaseCommitFamily::model(&parameters(instance))
     }
 
     fn render(instance: &Instance, state: &State<'_>) -> Variables {

@@ -2,15 +2,15 @@
 
 use quorate_checker::entry::{Entry, UsageError, find};
 
-use crate::ledger::entry::LedgerEntry;
+use crate::ledger::LedgerFamily;
 use crate::main_protocols::{MULTI_PAXOS, PAXOS, RAFT, TWO_PHASE_COMMIT};
-use crate::registers::RegistersEntry;
+use crate::registers::RegistersFamily;
 use crate::replication::protocols::{
     LogBased, OperationBased, PrimaryBackup, QuorumRegisters, StateBased, TConnected, WriteOnce,
 };
-use crate::roster::entry::RosterEntry;
-use crate::sketches::entry::SketchesEntry;
-use crate::three_phase_commit::entry::ThreePhaseCommitEntry;
+use crate::roster::RosterFamily;
+use crate::sketches::SketchesFamily;
+use crate::three_phase_commit::ThreePhaseCommitFamily;
 
 /// All models. This is a `static` because a `const` would make each crate that uses the list
 /// compile the models' code again.
@@ -19,9 +19,9 @@ pub static MODELS: &[&dyn Entry] = &[
     &PAXOS,
     &RAFT,
     &MULTI_PAXOS,
-    &ThreePhaseCommitEntry,
-    &RosterEntry,
-    &RegistersEntry,
+    &ThreePhaseCommitFamily,
+    &RosterFamily,
+    &RegistersFamily,
     &PrimaryBackup,
     &TConnected,
     &QuorumRegisters,
@@ -29,8 +29,8 @@ pub static MODELS: &[&dyn Entry] = &[
     &WriteOnce,
     &OperationBased,
     &StateBased,
-    &LedgerEntry,
-    &SketchesEntry,
+    &LedgerFamily,
+    &SketchesFamily,
 ];
 
 /// Looks up a model by name.

@@ -23,8 +23,7 @@ pub mod atomic_commit;
 pub mod catalogue;
 #[doc(hidden)]
 pub mod cost;
-mod entry;
-mod instances;
+mod disks;
 #[doc(hidden)]
 pub mod ledger;
 mod lockstep;

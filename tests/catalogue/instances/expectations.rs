@@ -6,7 +6,7 @@ use quorate::two_phase_commit::TwoPhaseCommit;
 use quorate_models::atomic_commit;
 use quorate_models::main_protocols::paxos_cost;
 use quorate_models::replication::atlas::ROWS;
-use quorate_models::replication::entry::{ModelParameters, Replication};
+use quorate_models::replication::family::{ModelParameters, Replication};
 use quorate_models::replication::promise::Promise;
 use quorate_models::replication::protocols::{
     OperationBased, PrimaryBackup, QuorumRegisters, StateBased, TConnected,

@@ -52,10 +52,10 @@ where
 
 #[test]
 fn a_flag_changes_its_own_parameter_and_no_other() {
-    assert_that_flags_change_nothing_else(three_phase_commit::parameters::INSTANCES.all());
-    assert_that_flags_change_nothing_else(registers::parameters::INSTANCES.all());
-    assert_that_flags_change_nothing_else(ledger::parameters::INSTANCES.all());
-    assert_that_flags_change_nothing_else(sketches::instances::instances());
+    assert_that_flags_change_nothing_else(three_phase_commit::instances::all());
+    assert_that_flags_change_nothing_else(registers::instances::all());
+    assert_that_flags_change_nothing_else(ledger::instances::all());
+    assert_that_flags_change_nothing_else(sketches::instances::all());
 }
 
 #[test]

@@ -6,5 +6,4 @@ mod flags;
 mod main_protocols;
 mod museum;
 mod recorded_histories;
-mod tiers;
 mod titles;

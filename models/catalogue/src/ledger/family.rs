@@ -4,31 +4,28 @@ use quorate::ledger::Ledger;
 use quorate::mutant::Mutated;
 use quorate::three_phase_commit::ThreePhaseCommit;
 use quorate::two_phase_commit::TwoPhaseCommit;
+use quorate_actors::mutants::{code, summaries};
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{Family, MutantSummary, UsageError};
+use quorate_checker::entry::{Family, Label, MutantSummary, Purpose, UsageError};
 use quorate_checker::instances::Instance;
-use quorate_checker::presentation::{Headline, Presentation};
-use serde_json::Value;
+use quorate_checker::presentation::Presentation;
 
-use super::mutants;
-use super::names::{self, ATOMIC};
-use super::parameters::{Commitment, INSTANCES, Parameters, SHARDS};
-use super::{check, check_refinement};
-use crate::entry::{code, summaries};
-use crate::presentation::{self, Bounds, Group, HasBounds, Sizes, Titles};
+use super::parameters::{Commitment, Parameters, SHARDS};
+use super::{check, check_refinement, instances, mutants};
+use crate::presentation::{self, Group, Titles};
 use crate::refinement;
 
 /// Declares the ledger model for the command line and the Explorer.
 #[derive(Clone, Copy, Debug)]
-pub struct LedgerEntry;
+pub struct LedgerFamily;
 
-impl Family for LedgerEntry {
+impl Family for LedgerFamily {
     type Parameters = Parameters;
     const NAME: &'static str = "ledger";
     const SUMMARY: &'static str = "sharded accounts on two-phase or three-phase commit";
 
     fn instances() -> Vec<Instance<Parameters>> {
-        INSTANCES.all()
+        instances::all()
     }
 
     fn validate(parameters: &Parameters) -> Result<(), String> {
@@ -47,36 +44,19 @@ impl Family for LedgerEntry {
         build(parameters.clone(), Some(name))
     }
 
+    fn describe(parameters: &Parameters, _: Purpose, label: &mut Label) {
+        label.bounds = parameters.bounds();
+    }
+
     fn presentation() -> Presentation {
-        static TITLES: Titles = Titles::of(&[names::TITLES, refinement::TITLES]);
+        static TITLES: Titles = Titles::of(&[super::TITLES, refinement::TITLES]);
         let flags = [
             (Group::Main, "commitment transfers reads restarts timers"),
             (Group::Clients, "subsets successive"),
             (Group::Faults, "lost-writes"),
             (Group::Checking, "refinement"),
         ];
-        let mut shown =
-            presentation::new::<Self>(&TITLES, &flags, "default two-transfers asynchronous");
-        shown.headlines = vec![Headline::holds_in(
-            ATOMIC,
-            "default",
-            "transfers are atomic",
-        )];
-        shown
-    }
-}
-
-impl HasBounds for LedgerEntry {
-    fn bounds(parameters: &Value) -> Bounds {
-        let protocol = parameters["commitment"].as_str();
-        Sizes::of(parameters)
-            .briefly(Some(format!("{SHARDS} shards")))
-            .other("transfers", "transfer")
-            .note(protocol.map(|it| format!("{SHARDS} shards on {it}")))
-            .main_when("restarts", true, "restarts")
-            .main_when("restarts", false, "no crash")
-            .main_when("timers", "accurate", "synchrony")
-            .only()
+        presentation::new(&TITLES, &flags, "default two-transfers asynchronous")
     }
 }
 

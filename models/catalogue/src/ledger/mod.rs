@@ -25,19 +25,55 @@ use quorate_checker::{Condition, Disks, Liveness, ModelCheck, Property};
 use stateright::actor::{ActorModel, ActorModelAction, ActorModelState, Id, LossyNetwork, Network};
 
 use crate::atomic_commit::actors::{Commitment, Numbering, Transactions};
+use crate::presentation::properties;
 use crate::refinement;
 use crate::replication::scenario::Timers;
 
-pub(crate) mod entry;
+mod family;
 mod history;
+pub mod instances;
 pub(crate) mod mutants;
-pub(crate) mod names;
 pub mod parameters;
-pub(crate) mod shown;
+pub(crate) mod view;
 
+pub(crate) use family::LedgerFamily;
 use history::{History, READ_ACCOUNT, transfers};
-use names::{ABORTS, ALL_DONE, IN_DOUBT, NO_DEBT, UNLOCKS, UP_TO_DATE};
 use parameters::{Parameters, SHARDS};
+
+properties! {
+    /// Atomicity, judged when no transaction is in progress.
+    ATOMIC = "when all is at rest each transfer is done on all accounts or on none",
+        title "Each transfer is applied to all accounts or to none";
+    /// Atomicity. A ledger on three-phase commit violates it after a false suspicion.
+    ATOMIC_ERRING = "each transfer is done on all accounts or on none, though suspicions err",
+        title "Transfers are atomic despite false suspicion",
+        reason "Three-phase commit is atomic only if timeouts are accurate.";
+    /// All shards report the same outcome for a transaction. This is condition AC1 in Bernstein,
+    /// Hadzilacos, Goodman 1987, §7.3.
+    AGREEMENT = "no transaction is committed at one shard and aborted at another (AC1)",
+        title "Shards agree on the outcome of each transaction (AC1)";
+    /// Agreement. A ledger on three-phase commit violates it after a false suspicion.
+    AGREEMENT_ERRING = "shards agree on each transaction, though suspicions err",
+        title "Shards agree on each outcome despite false suspicion",
+        reason "Three-phase commit is atomic only if timeouts are accurate.";
+    /// Overdrafts are declined.
+    NO_DEBT = "no account has less than nothing",
+        title "No balance is negative";
+    /// Reads are not stale.
+    UP_TO_DATE = "a balance has what was done before it was asked for",
+        title "A read includes every transfer acknowledged before it";
+    /// The adapter asserts after each step that the records rebuild the durable state.
+    HAS_WORK = "assertion: a record is missing",
+        title "Recovery restores exactly the durable state";
+    UNLOCKS = "every running shard releases all locks",
+        title "Every running shard eventually releases all locks";
+    ALL_DONE = "all is done, and at rest",
+        title "All transfers are committed and applied";
+    IN_DOUBT = "something is in doubt",
+        title "A transaction is in doubt";
+    ABORTS = "something is not done",
+        title "A transfer aborts";
+}
 
 /// The ledger on the atomic commit protocol `P`. The wrapper lets a mutant plant a bug.
 type Ledger<P> = Mutated<ledger::Ledger<P>>;
@@ -97,7 +133,7 @@ fn check<P: AtomicCommit + Commitment>(size: &Parameters, ledger: &Ledger<P>) ->
     let (shown_names, described_names) = (names.clone(), names.clone());
     let check = ModelCheck::erased(model)
         .actor_names(names)
-        .show_actors(move |_, state, _| state.map_or_else(Vec::new, |it| shown::facts(&own, it)))
+        .show_actors(move |_, state, _| state.map_or_else(Vec::new, |it| view::facts(&own, it)))
         .show_history(move |history| history.phrases(&shown_names))
         .describe_history(move |history| {
             vec![format!(

@@ -6,7 +6,7 @@ use quorate::protocol::{Effect, Protocol};
 use quorate::two_phase_commit::{self, TwoPhaseCommit};
 use quorate_actors::mutants::{self, Mutant};
 
-use super::names::{AGREEMENT, ATOMIC, HAS_WORK, UNLOCKS, UP_TO_DATE};
+use super::{AGREEMENT, ATOMIC, HAS_WORK, UNLOCKS, UP_TO_DATE};
 
 type State = <Ledger<TwoPhaseCommit> as Protocol>::State;
 type Effects = Vec<Effect<Ledger<TwoPhaseCommit>>>;

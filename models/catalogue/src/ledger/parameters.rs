@@ -1,11 +1,11 @@
-//! The parameters of a ledger's model, and its named instances.
+//! The parameters of a ledger's model.
 
 use clap::{ArgAction, Args, ValueEnum};
 use quorate_actors::faults::{Disks, LostWrites, parse_disks};
 use serde::Serialize;
 
-use super::names::{AGREEMENT, AGREEMENT_ERRING, ATOMIC, ATOMIC_ERRING};
-use crate::instances::Instances;
+use super::{AGREEMENT, AGREEMENT_ERRING, ATOMIC, ATOMIC_ERRING};
+use crate::presentation::Bounds;
 use crate::refusal::refuse;
 use crate::replication::scenario::Timers;
 
@@ -43,7 +43,7 @@ pub struct Parameters {
     pub restarts: bool,
     /// Let a crash lose the writes that are not synced yet
     #[arg(long, value_name = "WHICH", value_parser = parse_disks())]
-    #[serde(serialize_with = "crate::entry::serialize_disks")]
+    #[serde(serialize_with = "crate::disks::serialize_disks")]
     pub lost_writes: Disks,
     /// When timers fire
     #[arg(long, value_enum)]
@@ -102,6 +102,21 @@ impl Parameters {
         Ok(())
     }
 
+    /// The bounds in words, for reports.
+    pub(super) fn bounds(&self) -> String {
+        let commitment = match self.commitment {
+            Commitment::TwoPhaseCommit => "two-phase-commit",
+            Commitment::ThreePhaseCommit => "three-phase-commit",
+        };
+        Bounds::default()
+            .count(self.transfers, "transfer")
+            .note(format!("{SHARDS} shards on {commitment}"))
+            .when(self.restarts, "restarts")
+            .when(!self.restarts, "no crash")
+            .when(self.timers == Timers::Accurate, "synchrony")
+            .text()
+    }
+
     /// Whether transfers are expected to be atomic. Three-phase commit is atomic only if a running
     /// process is never suspected of having crashed.
     pub(crate) fn is_atomic(&self) -> bool {
@@ -116,6 +131,3 @@ impl Parameters {
         }
     }
 }
-
-/// The named instances.
-pub static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));

@@ -1,84 +1,31 @@
-//! Formats an instance's bounds for display, such as "3 servers, 1 crash".
+//! Puts an instance's bounds into words, such as "3 servers, 1 crash".
 
-use serde_json::Value;
+/// The parts of the description, in their order.
+#[derive(Debug, Default)]
+#[must_use]
+pub(crate) struct Bounds(Vec<String>);
 
-/// The bounds of an instance.
-pub(crate) struct Bounds {
-    /// The main bounds, for the summary line.
-    pub brief: String,
-    pub full: String,
-}
-
-/// Builds the text of an instance's bounds, such as "3 servers, 2 terms". Counts of 0 are omitted.
-pub(crate) struct Sizes<'a> {
-    parameters: &'a Value,
-    brief: Vec<String>,
-    full: Vec<String>,
-}
-
-impl<'a> Sizes<'a> {
-    pub fn of(parameters: &'a Value) -> Self {
-        Self {
-            parameters,
-            brief: Vec::new(),
-            full: Vec::new(),
+impl Bounds {
+    /// Adds a count such as "2 terms", unless it is 0. `noun` is the singular of a regular noun.
+    pub(crate) fn count(self, count: impl Into<u64>, noun: &str) -> Self {
+        match count.into() {
+            0 => self,
+            1 => self.note(format!("1 {noun}")),
+            many if noun.ends_with(['s', 'h']) => self.note(format!("{many} {noun}es")),
+            many => self.note(format!("{many} {noun}s")),
         }
     }
 
-    /// Adds a count such as "2 terms" to both the brief and the full description of the bounds.
-    pub fn main(self, parameter: &str, noun: &str) -> Self {
-        let text = count(self.parameters, parameter, noun);
-        self.briefly(text.clone()).note(text)
+    pub(crate) fn when(self, applies: bool, text: &str) -> Self {
+        if applies { self.note(text) } else { self }
     }
 
-    /// Adds a count such as "2 terms" to the full description only.
-    pub fn other(self, parameter: &str, noun: &str) -> Self {
-        let text = count(self.parameters, parameter, noun);
-        self.note(text)
-    }
-
-    pub fn when(self, parameter: &str, value: impl Into<Value>, text: &str) -> Self {
-        let applies = self.parameters[parameter] == value.into();
-        self.note(applies.then(|| text.to_owned()))
-    }
-
-    pub fn note(mut self, text: Option<String>) -> Self {
-        self.full.extend(text);
+    pub(crate) fn note(mut self, text: impl Into<String>) -> Self {
+        self.0.push(text.into());
         self
     }
 
-    pub fn briefly(mut self, text: Option<String>) -> Self {
-        self.brief.extend(text);
-        self
-    }
-
-    /// Completes the text. A report lists the other assumptions.
-    pub fn only(self) -> Bounds {
-        Bounds {
-            brief: self.brief.join(", "),
-            full: self.full.join(", "),
-        }
-    }
-
-    /// Adds `text` to both descriptions if `parameter` has this value.
-    pub fn main_when(self, parameter: &str, value: impl Into<Value>, text: &str) -> Self {
-        let applies = self.parameters[parameter] == value.into();
-        let text = applies.then(|| text.to_owned());
-        self.briefly(text.clone()).note(text)
-    }
-}
-
-/// Formats a count such as "3 servers". If the value of `parameter` is a list, the count is the
-/// list's length.
-pub(crate) fn count(parameters: &Value, parameter: &str, noun: &str) -> Option<String> {
-    let value = &parameters[parameter];
-    match value
-        .as_u64()
-        .or(value.as_array().map(|all| all.len() as u64))?
-    {
-        0 => None,
-        1 => Some(format!("1 {noun}")),
-        many if noun.ends_with(['s', 'h']) => Some(format!("{many} {noun}es")),
-        many => Some(format!("{many} {noun}s")),
+    pub(crate) fn text(self) -> String {
+        self.0.join(", ")
     }
 }

@@ -2,12 +2,11 @@
 
 use itertools::Itertools;
 use quorate_checker::presentation::Presentation;
-use serde_json::Value;
 
 mod bounds;
 mod titles;
 
-pub(crate) use bounds::{Bounds, Sizes, count};
+pub(crate) use bounds::Bounds;
 pub(crate) use titles::{Title, Titles, properties};
 
 /// A group of related flags. `--help` and the Explorer show the groups in the order below.
@@ -39,7 +38,7 @@ impl Group {
 
 /// Builds a model's display settings. `flags` assigns the model's flags to groups. `instances` names
 /// the instances to show first, separated by spaces.
-pub(crate) fn new<M: HasBounds>(
+pub(crate) fn new(
     titles: &'static Titles,
     flags: &[(Group, &'static str)],
     instances: &'static str,
@@ -49,13 +48,5 @@ pub(crate) fn new<M: HasBounds>(
     (presentation.titles, presentation.reasons) = titles.texts();
     presentation.parameter_groups = groups.map(|it| (it.0.heading(), it.1)).collect();
     presentation.headline_instances = instances.split_whitespace().collect();
-    presentation.bounds = |parameters| M::bounds(parameters).full;
-    presentation.largest_bounds = Some(|all| all.iter().map(|it| M::bounds(it).brief).join("; "));
     presentation
-}
-
-/// Describes the instances of a model, given their parameters as JSON.
-pub(crate) trait HasBounds {
-    /// The bounds of an instance, in words.
-    fn bounds(parameters: &Value) -> Bounds;
 }

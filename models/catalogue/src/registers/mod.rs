@@ -8,82 +8,20 @@ use quorate::paxos::{self, Published};
 use quorate::registers::Message;
 use quorate_actors::mutants::Code;
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{Family, MutantSummary, UsageError};
-use quorate_checker::instances::Instance;
-use quorate_checker::presentation::{Headline, Presentation};
-use serde_json::Value;
 
-use crate::entry::{code, summaries};
-use crate::presentation::{self, Bounds, Group, HasBounds, Sizes, Titles};
 use crate::replication::model::safety_only;
-use crate::replication::presented::TITLES;
 use crate::replication::write_once::Registers;
 
+mod family;
+pub mod instances;
 pub(crate) mod mutants;
 pub mod parameters;
-pub(crate) mod shown;
+pub(crate) mod view;
 
-use parameters::{INSTANCES, Parameters};
+pub(crate) use family::RegistersFamily;
+use parameters::Parameters;
 
 pub(crate) const LINEARIZABLE: &str = "linearizable";
-
-/// Declares the model of write-once registers.
-#[derive(Clone, Copy, Debug)]
-pub struct RegistersEntry;
-
-impl Family for RegistersEntry {
-    type Parameters = Parameters;
-    const NAME: &'static str = "registers";
-    const SUMMARY: &'static str = "write-once registers on Paxos";
-
-    fn instances() -> Vec<Instance<Parameters>> {
-        INSTANCES.all()
-    }
-
-    fn validate(parameters: &Parameters) -> Result<(), String> {
-        parameters.validate()
-    }
-
-    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
-        build(parameters, &Code::default())
-    }
-
-    fn mutants() -> Vec<MutantSummary> {
-        summaries(Self::NAME, &mutants::all())
-    }
-
-    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
-        Ok(build(parameters, &code(mutants::all(), Some(name))?))
-    }
-
-    fn presentation() -> Presentation {
-        static SHOWN: Titles = Titles::of(TITLES);
-        let flags = [
-            (Group::Main, "nodes writers readers rounds restarts"),
-            (Group::Clients, "asks-again"),
-            (Group::Protocol, "decisions"),
-            (Group::Faults, "lost-writes"),
-        ];
-        let mut shown = presentation::new::<Self>(&SHOWN, &flags, "default read-crash read");
-        let headline = Headline::holds(LINEARIZABLE, "linearizable on Paxos");
-        shown.headlines = vec![headline.with_bounds_of("read-crash")];
-        shown
-    }
-}
-
-impl HasBounds for RegistersEntry {
-    fn bounds(parameters: &Value) -> Bounds {
-        Sizes::of(parameters)
-            .main("nodes", "node")
-            .other("writers", "writer")
-            .other("readers", "reader")
-            .other("rounds", "round")
-            .main_when("restarts", true, "any restarts")
-            .main_when("restarts", false, "no crash")
-            .when("decisions", false, "every Decision message is lost")
-            .only()
-    }
-}
 
 /// Builds the model from valid parameters.
 fn build(parameters: &Parameters, code: &Code<Registers, ()>) -> Box<dyn AnyModel> {

@@ -1,4 +1,4 @@
-//! The parameters of a model of registers, and its named instances.
+//! The parameters of a model of registers.
 
 use clap::{ArgAction, Args};
 use quorate::consistency::Consistency;
@@ -7,7 +7,7 @@ use quorate::registers::Registers;
 use quorate_actors::faults::{Disks, LostWrites, parse_disks};
 use serde::Serialize;
 
-use crate::instances::Instances;
+use crate::presentation::Bounds;
 use crate::register::Value;
 use crate::replication::Key;
 use crate::replication::promise::Promise;
@@ -40,7 +40,7 @@ pub struct Parameters {
     pub restarts: bool,
     /// Let a crash lose the writes that are not synced yet
     #[arg(long, value_name = "WHICH", value_parser = parse_disks())]
-    #[serde(serialize_with = "crate::entry::serialize_disks")]
+    #[serde(serialize_with = "crate::disks::serialize_disks")]
     pub lost_writes: Disks,
 }
 
@@ -89,6 +89,19 @@ impl Parameters {
         Ok(())
     }
 
+    /// The bounds in words, for reports.
+    pub(super) fn bounds(&self) -> String {
+        Bounds::default()
+            .count(self.nodes, "node")
+            .count(self.writers, "writer")
+            .count(self.readers, "reader")
+            .count(self.rounds, "round")
+            .when(self.restarts, "any restarts")
+            .when(!self.restarts, "no crash")
+            .when(!self.decisions, "every Decision message is lost")
+            .text()
+    }
+
     /// Client `i` contacts node `i`, and the writers have the lowest numbers.
     pub(super) fn scenario(&self) -> Scenario {
         let mut actions = Vec::from_iter((1..=self.writers).map(Action::Write));
@@ -110,6 +123,3 @@ impl Parameters {
         }
     }
 }
-
-/// The named instances.
-pub static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));

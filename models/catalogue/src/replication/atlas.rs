@@ -11,7 +11,7 @@ use std::thread::available_parallelism;
 use clap::{Arg, ArgMatches, Command, value_parser};
 use itertools::Itertools;
 use quorate_checker::Settings;
-use quorate_checker::cli::{AddedCommand, Format, lanes, print, print_tables, write_file};
+use quorate_checker::cli::{AddedCommand, Format, pool, print, print_tables, write_file};
 use quorate_checker::entry::{Family, UsageError, parsed_flags};
 use quorate_checker::report::{AddedTable, Outcome, Report};
 use quorate_checker::svg::{Attribute, Svg};
@@ -22,7 +22,7 @@ use super::atlas_table::{
     title,
 };
 use super::delays::Delays;
-use super::entry::AnyReplication;
+use super::family::AnyReplication;
 use super::promise::Promise;
 use super::protocols::{
     LogBased, OperationBased, PrimaryBackup, QuorumRegisters, StateBased, TConnected, WriteOnce,
@@ -125,7 +125,7 @@ impl AddedCommand for AtlasCommand {
             for report in &reports {
                 if let Some(claim) = failed_premises(report).first() {
                     let (title, arguments) = (
-                        super::presented::plain().title(claim),
+                        super::view::plain().title(claim),
                         super::atlas_table::arguments(report).join(" "),
                     );
                     tell!(
@@ -181,7 +181,7 @@ fn check_all(environment: &Surroundings) -> Result<Vec<Report>, UsageError> {
         true => rows[index].check_partitions(environment.flags),
         false => rows[index].check(environment.flags),
     };
-    lanes::in_order(rows.len(), cores, check, |report| {
+    pool::in_order(rows.len(), cores, check, |report| {
         reports.push(report);
         ControlFlow::Continue(())
     });

@@ -24,6 +24,9 @@ pub trait ModelParameters: Args + Clone + Default + Serialize + Send + Sync + 's
     /// Returns a message that names the invalid parameter and says how to fix it.
     fn validate(&self) -> Result<(), String>;
 
+    /// The bounds in words, for reports.
+    fn bounds(&self) -> String;
+
     /// The clients, the faults and the expected guarantees.
     fn scenario(&self) -> &Scenario;
 }

@@ -2,7 +2,7 @@
 //!
 //! Begin with `model`, which states what all of them assume and claim. Each of the modules
 //! [`primary_backup`], [`t_connected`], [`quorum`], [`log_based`], `write_once`,
-//! [`operation_based`] and [`state_based`] adds one protocol. Its `instances.txt` says which
+//! [`operation_based`] and [`state_based`] adds one protocol. Its `instances.rs` says which
 //! guarantees that protocol keeps.
 //!
 //! * [`workload`] defines the clients' operations, and [`promise`] the guarantees.
@@ -23,14 +23,13 @@ pub mod atlas;
 mod atlas_table;
 pub mod cap;
 pub mod delays;
-pub mod entry;
 mod explanations;
+pub mod family;
 pub(crate) mod history;
 pub mod log_based;
 pub(crate) mod model;
 pub mod objects;
 pub mod operation_based;
-pub(crate) mod presented;
 pub mod primary_backup;
 pub mod promise;
 pub mod protocols;
@@ -40,6 +39,7 @@ pub(crate) mod site;
 pub mod state_based;
 pub mod t_connected;
 mod types;
+pub(crate) mod view;
 pub mod workload;
 pub(crate) mod write_once;
 

@@ -3,7 +3,7 @@
 use std::fmt::{self, Display};
 use std::str::FromStr;
 
-use quorate::consistency::Consistency;
+use quorate::consistency::{Agreement, Arbitration, Consistency, Guarantee};
 use quorate_checker::entry::UsageError;
 use serde::{Serialize, Serializer};
 
@@ -24,6 +24,24 @@ pub enum Promise {
     /// All replicas are equal at every moment.
     SameAtEveryMoment,
 }
+
+// The consistency models that some instance keeps, under their names on the command line.
+pub(super) const LINEARIZABLE: Promise = Promise::Consistency(Consistency::Linearizable);
+pub(super) const SEQUENTIAL: Promise = Promise::Consistency(Consistency::Sequential);
+pub(super) const CAUSAL_CONVERGENCE: Promise = Promise::Consistency(Consistency::CausalConvergence);
+pub(super) const CAUSAL_MEMORY: Promise = Promise::Consistency(Consistency::CausalMemory);
+pub(super) const REGULAR_STRONG: Promise =
+    Promise::Consistency(Consistency::Regular(Agreement::OnWrites));
+pub(super) const WRITES_FOLLOW_READS: Promise = Promise::Consistency(Consistency::Guarantee(
+    Guarantee::WritesFollowReads,
+    Arbitration::OfEach,
+));
+pub(super) const READ_YOUR_WRITES_IN_ONE_ORDER: Promise = Promise::Consistency(
+    Consistency::Guarantee(Guarantee::ReadYourWrites, Arbitration::OfAll),
+);
+pub(super) const MONOTONIC_READS_IN_ONE_ORDER: Promise = Promise::Consistency(
+    Consistency::Guarantee(Guarantee::MonotonicReads, Arbitration::OfAll),
+);
 
 /// The display title of each guarantee, keyed by its [name](Promise::name).
 #[rustfmt::skip]

@@ -3,26 +3,24 @@
 use quorate::mutant::Mutated;
 use quorate::protocol::Protocol;
 use quorate::replication as cores;
-use quorate_actors::mutants::Code;
+use quorate_actors::mutants::{Code, code, summaries};
 use quorate_checker::Settings;
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{Family, MutantSummary, UsageError};
+use quorate_checker::entry::{Family, Label, MutantSummary, Purpose, UsageError};
 use quorate_checker::instances::Instance;
-use quorate_checker::presentation::{Headline, Presentation};
+use quorate_checker::presentation::Presentation;
 use quorate_checker::report::{AddedTable, Report};
 
-use super::entry::{ModelParameters, Object, Replication, delays_of};
+use super::family::{ModelParameters, Object, Replication, delays_of};
 use super::{
-    atlas_table, log_based, operation_based, presented, primary_backup, quorum, state_based,
-    t_connected, write_once,
+    atlas_table, log_based, operation_based, primary_backup, quorum, state_based, t_connected,
+    view, write_once,
 };
-use crate::entry::{code, summaries};
-use crate::instances::Instances;
 use crate::presentation::{Group, Titles};
 
 /// Declares a protocol's type and implements `Family` and [`Replication`]. `$module` must have the
-/// submodules `parameters` and `mutants`. For a protocol whose data type depends on the
-/// parameters, `object` is a function that implements [`Replication::object`].
+/// submodules `parameters`, `instances` and `mutants`. For a protocol whose data type depends on
+/// the parameters, `object` is a function that implements [`Replication::object`].
 ///
 /// `reason` explains why the protocol violates some consistency models.
 macro_rules! replication {
@@ -36,7 +34,7 @@ macro_rules! replication {
         }
     };
     ($type:ident in $module:ident, object: $object:expr;
-     flags: $flags:expr, first: $first:literal, headline: $headline:expr $(, reason: $reason:expr)?;
+     flags: $flags:expr, first: $first:literal $(, reason: $reason:expr)?;
      $($constant:item)*) => {
         #[derive(Clone, Copy, Debug)]
         pub struct $type;
@@ -47,9 +45,7 @@ macro_rules! replication {
             const TABULATES_REFUTED: bool = true;
 
             fn instances() -> Vec<Instance<Self::Parameters>> {
-                static INSTANCES: Instances<$module::parameters::Parameters> =
-                    Instances::of(include_str!(concat!(stringify!($module), "/instances.txt")));
-                INSTANCES.all()
+                $module::instances::all()
             }
 
             fn validate(parameters: &Self::Parameters) -> Result<(), String> {
@@ -66,14 +62,16 @@ macro_rules! replication {
                 atlas_table::of_model(Self::NAME, checked, &delays_of::<Self>)
             }
 
+            fn describe(parameters: &Self::Parameters, _: Purpose, label: &mut Label) {
+                label.bounds = parameters.bounds();
+            }
+
             fn presentation() -> Presentation {
                 static TITLES: Titles = Titles::with_reasons(
-                    presented::TITLES,
+                    view::TITLES,
                     &[$(($type::NAME, $reason))?],
                 );
-                let mut shown = presented::new(&TITLES, &$flags, $first);
-                shown.headlines = vec![$headline];
-                shown
+                view::new(&TITLES, &$flags, $first)
             }
 
             fn mutants() -> Vec<MutantSummary> {
@@ -103,7 +101,6 @@ replication! {
     PrimaryBackup in primary_backup;
     flags: [(Group::Main, "processes backups replication reads clients")],
     first: "default reads-anywhere asynchronous cut",
-    headline: Headline::holds_in("linearizable", "default", "linearizable reads at the primary"),
     reason: "A replica can answer a read before the latest write has reached it.";
     const NAME: &'static str = "primary-backup";
     const SUMMARY: &'static str = "primary-backup replication of registers";
@@ -113,7 +110,6 @@ replication! {
     TConnected in t_connected;
     flags: [(Group::Main, "processes clients timers partition restarts")],
     first: "default timely cut",
-    headline: Headline::holds_in("linearizable", "timely", "linearizable"),
     reason: "A process answers from its own copy after a timeout, so a slow or lost message \
              makes a read stale.";
     const NAME: &'static str = "t-connected";
@@ -128,7 +124,6 @@ replication! {
         (Group::Protocol, "tags read-repair hinted-handoff"),
     ],
     first: "default no-write-back last-writer-wins cut",
-    headline: Headline::holds_in("linearizable", "default", "ABD is linearizable"),
     reason: "This configuration omits a rule of ABD: intersecting quorums, writes that read the \
              version first, or reads that write back.";
     const NAME: &'static str = "quorum-registers";
@@ -140,7 +135,6 @@ replication! {
     LogBased in log_based;
     flags: [(Group::Main, "processes reads terms clients restarts")],
     first: "default local-reads cut",
-    headline: Headline::holds_in("linearizable", "default", "linearizable"),
     reason: "A replica answers a read from its own copy, which can lag behind the committed log.";
     const NAME: &'static str = "log-based";
     const SUMMARY: &'static str = "registers on a replicated log (Raft)";
@@ -149,8 +143,7 @@ replication! {
 replication! {
     WriteOnce in write_once;
     flags: [(Group::Main, "nodes terms clients restarts partition")],
-    first: "default cut",
-    headline: Headline::holds_in("linearizable", "default", "linearizable on Paxos");
+    first: "default cut";
     const NAME: &'static str = "write-once";
     const SUMMARY: &'static str = "consistency of write-once registers (Paxos)";
 }
@@ -159,7 +152,6 @@ replication! {
     OperationBased in operation_based, object: operation_based;
     flags: [(Group::Main, "processes objects clients restarts partition")],
     first: "default memory register",
-    headline: Headline::holds_in("convergent", "default", "CRDT sets converge"),
     reason: "Each replica answers from its own copy, and applies concurrent updates in its own \
              order.";
     const NAME: &'static str = "operation-based";
@@ -170,7 +162,6 @@ replication! {
     StateBased in state_based, object: state_based;
     flags: [(Group::Main, "processes objects clients restarts partition")],
     first: "default counter register",
-    headline: Headline::holds_in("convergent", "default", "CRDT sets converge"),
     reason: "Each replica answers from its own copy, and merges the other replicas' states only \
              later.";
     const NAME: &'static str = "state-based";

@@ -7,6 +7,7 @@ use serde::Serialize;
 use super::objects::Objects;
 use super::promise::Promise;
 use super::workload::{Action, Workload};
+use crate::presentation::Bounds;
 use crate::refusal::refuse;
 
 /// The default workloads:
@@ -64,7 +65,7 @@ pub struct Scenario {
     pub restarts: bool,
     /// Let a crash lose the writes that are not synced yet
     #[arg(long, value_name = "WHICH", value_parser = parse_disks())]
-    #[serde(serialize_with = "crate::entry::serialize_disks")]
+    #[serde(serialize_with = "crate::disks::serialize_disks")]
     pub lost_writes: Disks,
     /// Let one crashed process stay down
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
@@ -93,7 +94,8 @@ impl Default for Scenario {
     }
 }
 
-fn workloads(texts: &[&str]) -> Vec<Workload> {
+/// Parses workloads in the syntax of [`Workload`]. Panics if one is malformed.
+pub(super) fn workloads(texts: &[&str]) -> Vec<Workload> {
     let workloads = texts.iter();
     workloads
         .map(|text| text.parse().expect("a workload"))
@@ -165,6 +167,26 @@ impl Scenario {
             refuse!("Raft and Paxos with --timers accurate need --restarts false");
         }
         Ok(())
+    }
+
+    /// Continues the bounds of a protocol with those of its clients and faults.
+    pub(super) fn bounds_after(&self, protocol: Bounds) -> String {
+        let restarts = match (self.restarts, self.timers) {
+            (false, _) => "no crash",
+            (true, Timers::Accurate) => "1 crash",
+            (true, Timers::Asynchronous) => "any restarts",
+        };
+        let network = match self.timers {
+            Timers::Accurate => "synchrony",
+            Timers::Asynchronous => "lost and duplicated messages until the system stabilises",
+        };
+        protocol
+            .count(self.clients.len() as u64, "client workload")
+            .note(restarts)
+            .when(self.gone_for_good, "one process may stay down")
+            .when(!self.partition.is_empty(), "a permanent partition")
+            .note(network)
+            .text()
     }
 
     /// The greatest number of operations in one workload that are not reads.

@@ -2,34 +2,30 @@
 
 use quorate::raft::{self, Published};
 use quorate::roster::{Rules, Standard};
+use quorate_actors::mutants::summaries;
 use quorate_checker::check::{AnyModel, shown_model};
-use quorate_checker::entry::{Family, MutantSummary, UsageError};
+use quorate_checker::entry::{Family, Label, MutantSummary, Purpose, UsageError};
 use quorate_checker::instances::Instance;
-use quorate_checker::presentation::{Headline, Presentation};
-use serde_json::{Value, json};
+use quorate_checker::presentation::Presentation;
 
-use super::mutants;
-use super::parameters::{Parameters, bounds};
-use super::properties::{self, NO_WRITE_LOST, claimed};
-use super::shown::InWords;
+use super::parameters::Parameters;
+use super::properties::{self, claimed};
+use super::view::InWords;
 use super::world::Cluster;
-use crate::entry::summaries;
-use crate::instances::Instances;
-use crate::presentation::{self, Bounds, Group, HasBounds, Sizes, Titles, count};
-
-static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
+use super::{instances, mutants};
+use crate::presentation::{self, Group, Titles};
 
 /// Declares the `roster` model, in which operators change the membership of a running cluster.
 #[derive(Clone, Copy, Debug)]
-pub struct RosterEntry;
+pub struct RosterFamily;
 
-impl Family for RosterEntry {
+impl Family for RosterFamily {
     type Parameters = Parameters;
     const NAME: &'static str = "roster";
     const SUMMARY: &'static str = "Raft's members as nodes keep them: operators, addresses, disks";
 
     fn instances() -> Vec<Instance<Parameters>> {
-        INSTANCES.all()
+        instances::all()
     }
 
     fn validate(parameters: &Parameters) -> Result<(), String> {
@@ -50,6 +46,10 @@ impl Family for RosterEntry {
         Ok(build(parameters.clone(), Some(name)))
     }
 
+    fn describe(parameters: &Parameters, _: Purpose, label: &mut Label) {
+        label.bounds = parameters.bounds();
+    }
+
     fn presentation() -> Presentation {
         static TITLES: Titles = Titles::of(&[properties::TITLES]);
         let flags = [
@@ -62,28 +62,7 @@ impl Family for RosterEntry {
                 "recovery returns wipes isolated forced relocates",
             ),
         ];
-        let mut shown =
-            presentation::new::<Self>(&TITLES, &flags, "add replace remove-leader wiped-member");
-        let headline = Headline::holds(NO_WRITE_LOST, "operators lose no write");
-        shown.headlines = vec![headline.with_bounds_of("wiped-member-forced")];
-        shown
-    }
-}
-
-impl HasBounds for RosterEntry {
-    fn bounds(parameters: &Value) -> Bounds {
-        let before = parameters["before"].as_str().unwrap_or_default();
-        let added = before.split(',').filter(|it| *it == "add").count() as u64;
-        let nodes = json!({ "nodes": parameters["nodes"].as_u64().map(|it| it + added) });
-        let sizes = Sizes::of(parameters)
-            .briefly(count(&nodes, "nodes", "node"))
-            .briefly((parameters["wipes"] != "none").then(|| "a wiped disk".to_owned()))
-            .briefly(count(parameters, "crashes", "crash"))
-            .briefly(count(parameters, "drops", "loss"));
-        Bounds {
-            full: bounds(parameters),
-            ..sizes.only()
-        }
+        presentation::new(&TITLES, &flags, "add replace remove-leader wiped-member")
     }
 }
 

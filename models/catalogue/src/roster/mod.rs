@@ -10,7 +10,8 @@
 //! fire only when no message is in flight, and a node campaigns only if no leader can reach it.
 
 mod action;
-pub(crate) mod entry;
+mod family;
+mod instances;
 mod interned;
 mod machine;
 pub mod mutants;
@@ -18,6 +19,8 @@ mod network;
 mod node;
 pub(crate) mod parameters;
 mod properties;
-mod shown;
 mod steps;
+mod view;
 mod world;
+
+pub(crate) use family::RosterFamily;

@@ -7,7 +7,6 @@ use itertools::Itertools;
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::roster::{Address, Change};
 use serde::Serialize;
-use serde_json::Value;
 
 use crate::refusal::refuse;
 
@@ -204,31 +203,26 @@ impl Parameters {
         }
         Ok(scenario)
     }
+
+    /// The bounds in words, for reports.
+    pub(super) fn bounds(&self) -> String {
+        let list = |label: &str, list: &str| (list != NONE).then(|| format!("{label} {list}"));
+        let count = |label: &str, count: u16| (count > 0).then(|| format!("{label}: {count}"));
+        let parts = [
+            count("first nodes", self.nodes),
+            list("after", &self.before),
+            list("operators", &self.operators),
+            count("writes", self.commands.into()),
+            count("snapshots", self.snapshots.into()),
+            list("down:", &self.down),
+            count("crashes", self.crashes.into()),
+            count("broken connections", self.drops.into()),
+            list("one wiped disk of", &self.wipes),
+            self.relocates.then(|| "a relocation".to_owned()),
+        ];
+        let parts = parts.into_iter().flatten().join("; ");
+        format!("{parts}; FIFO connections; atomic disks; accurate timeouts")
+    }
 }
 
 const CHANGES_MAX: u16 = 8;
-
-pub(super) fn bounds(parameters: &Value) -> String {
-    let text = |name: &str, label: &str| {
-        let text = parameters[name].as_str().filter(|text| *text != NONE)?;
-        Some(format!("{label} {text}"))
-    };
-    let count = |name: &str, label: &str| {
-        let count = parameters[name].as_u64().filter(|count| *count > 0)?;
-        Some(format!("{label}: {count}"))
-    };
-    let parts = [
-        count("nodes", "first nodes"),
-        text("before", "after"),
-        text("operators", "operators"),
-        count("commands", "writes"),
-        count("snapshots", "snapshots"),
-        text("down", "down:"),
-        count("crashes", "crashes"),
-        count("drops", "broken connections"),
-        text("wipes", "one wiped disk of"),
-        (parameters["relocates"] == true).then(|| "a relocation".to_owned()),
-    ];
-    let parts = parts.into_iter().flatten().join("; ");
-    format!("{parts}; FIFO connections; atomic disks; accurate timeouts")
-}

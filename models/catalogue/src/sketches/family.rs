@@ -2,28 +2,26 @@
 //! of a protocol that a textbook gives.
 
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::Family;
+use quorate_checker::entry::{Family, Label, Purpose};
 use quorate_checker::instances::Instance;
-use quorate_checker::presentation::{Headline, Presentation};
-use serde_json::Value;
+use quorate_checker::presentation::Presentation;
 
-use super::instances::{REASONS, instances};
+use super::instances::{self, REASONS};
 use super::parameters::{Parameters, Which};
 use super::{paxos, raft, two_phase_commit};
-use crate::atomic_commit::AGREEMENT;
-use crate::presentation::{self, Bounds, Group, HasBounds, Sizes, Titles};
+use crate::presentation::{self, Group, Titles};
 
-/// The catalogue entry for the simplified versions of protocols that textbooks give.
+/// The models of the simplified versions of protocols that textbooks give.
 #[derive(Clone, Copy, Debug)]
-pub struct SketchesEntry;
+pub struct SketchesFamily;
 
-impl Family for SketchesEntry {
+impl Family for SketchesFamily {
     type Parameters = Parameters;
     const NAME: &'static str = "sketches";
     const SUMMARY: &'static str = "flawed textbook versions of 2PC, Raft and Paxos";
 
     fn instances() -> Vec<Instance<Parameters>> {
-        instances()
+        instances::all()
     }
 
     fn validate(parameters: &Parameters) -> Result<(), String> {
@@ -36,6 +34,10 @@ impl Family for SketchesEntry {
             Which::Raft(reading) => raft::check(parameters, reading),
             Which::Paxos(reading) => paxos::check(parameters, reading),
         }
+    }
+
+    fn describe(parameters: &Parameters, _: Purpose, label: &mut Label) {
+        label.bounds = parameters.bounds();
     }
 
     fn presentation() -> Presentation {
@@ -55,26 +57,6 @@ impl Family for SketchesEntry {
             (Group::Protocol, "gives-up"),
         ];
         let first = "2pc-empty 2pc-crash raft-all-3 paxos-accepted";
-        let mut shown = presentation::new::<Self>(&TITLES, &flags, first);
-        let text = "textbook 2PC is unsafe in a crash";
-        shown.headlines = vec![Headline::violated_in(AGREEMENT, "2pc-crash", text)];
-        shown
-    }
-}
-
-impl HasBounds for SketchesEntry {
-    fn bounds(parameters: &Value) -> Bounds {
-        let [member, round, value] = match &parameters["sketch"] {
-            sketch if sketch.get("raft").is_some() => ["server", "term", "command"],
-            sketch if sketch.get("paxos").is_some() => ["acceptor", "round", "proposer"],
-            _ => ["participant", "attempt", "value"],
-        };
-        Sizes::of(parameters)
-            .main("members", member)
-            .other("rounds", round)
-            .other("values", value)
-            .main("crashes", "crash")
-            .main("losses", "loss")
-            .only()
+        presentation::new(&TITLES, &flags, first)
     }
 }

@@ -1,7 +1,7 @@
 //! Preset parameters for the textbook protocols. Each preset lists the properties that it violates.
 
 use quorate_checker::Search;
-use quorate_checker::instances::Instance;
+use quorate_checker::instances::{Instance, Sentence, Tier};
 
 use super::names::paxos::ALL_LEARN;
 use super::names::paxos::{
@@ -54,8 +54,13 @@ pub(super) const REASONS: &[(&str, &str)] = &[
      "The sketch writes nothing to disk, so a crash erases its votes, terms and decisions."),
 ];
 
-/// The named instances of this model.
-pub fn instances() -> Vec<Instance<Parameters>> {
+const CRASH: Sentence = Sentence::limit(
+    "Known limit: in the textbook's two-phase commit, processes may decide differently after 2 \
+     crashes and a retry.",
+);
+
+/// All instances.
+pub fn all() -> Vec<Instance<Parameters>> {
     let instance = Instance::new;
     let two = Parameters::of(Which::TwoPhaseCommit(Participants::Voting), 2);
     let elections = |sketch, members| {
@@ -131,7 +136,8 @@ pub fn instances() -> Vec<Instance<Parameters>> {
                 ],
                 ..two
             },
-        ),
+        )
+        .showing(CRASH),
         instance(
             "raft-others-2",
             "Raft elects 2 leaders among 2 nodes; peers exclude the node itself",
@@ -233,22 +239,18 @@ pub fn instances() -> Vec<Instance<Parameters>> {
                 ..paxos(Which::Paxos(Compares::Promised), 1)
             },
         ),
-        Instance {
-            by_default: false,
-            ..instance(
-                "raft-others-4",
-                "Raft elects 2 leaders among 4 nodes; peers exclude the node itself",
-                elections(Which::Raft(Peers::Others), 4),
-            )
-        },
-        Instance {
-            by_default: false,
-            ..instance(
-                "raft-all-commands",
-                "Raft logs diverge among 3 nodes; peers include the node itself",
-                commands(Which::Raft(Peers::All), 3),
-            )
-        },
+        instance(
+            "raft-others-4",
+            "Raft elects 2 leaders among 4 nodes; peers exclude the node itself",
+            elections(Which::Raft(Peers::Others), 4),
+        )
+        .in_tier(Tier::OnRequest),
+        instance(
+            "raft-all-commands",
+            "Raft logs diverge among 3 nodes; peers include the node itself",
+            commands(Which::Raft(Peers::All), 3),
+        )
+        .in_tier(Tier::OnRequest),
     ];
     for instance in &mut all {
         let Parameters {

@@ -23,7 +23,7 @@ use quorate_checker::ModelCheck;
 use serde::{Deserialize, Serialize};
 use stateright::actor::{ActorModel, ActorModelState, Network};
 
-pub(crate) mod entry;
+mod family;
 pub mod instances;
 pub mod names;
 pub(crate) mod parameters;
@@ -31,6 +31,7 @@ pub(crate) mod paxos;
 pub mod raft;
 pub mod two_phase_commit;
 
+pub(crate) use family::SketchesFamily;
 use parameters::Parameters;
 
 /// A simplified textbook protocol. Its processes have no disks: a crash erases their state.

@@ -4,6 +4,7 @@
 use clap::{ArgAction, Args};
 use serde::Serialize;
 
+use crate::presentation::Bounds;
 use crate::refusal::refuse;
 
 /// Each proposer needs a letter as its value.
@@ -98,6 +99,22 @@ impl Parameters {
             crashes: 0,
             breaks: Vec::new(),
         }
+    }
+
+    /// The bounds in words, for reports.
+    pub(super) fn bounds(&self) -> String {
+        let (member, round, value) = match self.sketch {
+            Which::TwoPhaseCommit(_) => ("participant", "attempt", "value"),
+            Which::Raft(_) => ("server", "term", "command"),
+            Which::Paxos(_) => ("acceptor", "round", "proposer"),
+        };
+        Bounds::default()
+            .count(self.members, member)
+            .count(self.rounds, round)
+            .count(self.values, value)
+            .count(self.crashes, "crash")
+            .count(self.losses, "loss")
+            .text()
     }
 
     fn processes(&self) -> u32 {

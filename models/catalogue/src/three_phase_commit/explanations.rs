@@ -4,9 +4,8 @@ use itertools::Itertools;
 use quorate::three_phase_commit::Progress;
 use quorate_actors::adapter::names;
 
-use super::names::{NON_BLOCKING, RECOVERED_LEARN};
 use super::parameters::Parameters;
-use super::{Check, ThreePhaseCommit};
+use super::{Check, NON_BLOCKING, RECOVERED_LEARN, ThreePhaseCommit};
 use crate::atomic_commit::actors::{Model, shown};
 
 /// Begins the check of `model`.

@@ -3,39 +3,35 @@
 use quorate::mutant::Mutated;
 use quorate::three_phase_commit::{self, Published, Rules};
 use quorate::two_phase_commit::{self, TwoPhaseCommit};
-use quorate_actors::mutants::Code;
+use quorate_actors::mutants::{Code, code, summaries};
 use quorate_checker::Settings;
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{Family, MutantSummary, UsageError};
+use quorate_checker::entry::{Family, Label, MutantSummary, Purpose, UsageError};
 use quorate_checker::instances::Instance;
-use quorate_checker::presentation::{Headline, Presentation};
+use quorate_checker::presentation::Presentation;
 use quorate_checker::report::{AddedTable, Report};
-use serde_json::Value;
 
-use super::check;
 use super::mutants::{self, TimeoutsAlone};
-use super::names::{self, AGREEMENT_PARTED, NON_BLOCKING};
-use super::parameters::{INSTANCES, OnFailure, Parameters};
+use super::parameters::{OnFailure, Parameters};
+use super::{check, instances};
 use crate::atomic_commit::comparison::{Comparison, compared};
 use crate::atomic_commit::cost::{PARTICIPANTS, costs};
-use crate::atomic_commit::{self, AGREEMENT};
-use crate::cost;
-use crate::entry::{code, summaries};
-use crate::presentation::{self, Bounds, Group, HasBounds, Sizes, Titles};
+use crate::presentation::{self, Group, Titles};
+use crate::{atomic_commit, cost};
 
 type Protocol = three_phase_commit::ThreePhaseCommit<&'static dyn Rules>;
 
 /// The models of three-phase commit.
 #[derive(Clone, Copy, Debug)]
-pub struct ThreePhaseCommitEntry;
+pub struct ThreePhaseCommitFamily;
 
-impl Family for ThreePhaseCommitEntry {
+impl Family for ThreePhaseCommitFamily {
     type Parameters = Parameters;
     const NAME: &'static str = "three-phase-commit";
     const SUMMARY: &'static str = "non-blocking atomic commit, given accurate timeouts";
 
     fn instances() -> Vec<Instance<Parameters>> {
-        INSTANCES.all()
+        instances::all()
     }
 
     fn validate(parameters: &Parameters) -> Result<(), String> {
@@ -72,8 +68,12 @@ impl Family for ThreePhaseCommitEntry {
         vec![cost::table(&costs), comparison.table()]
     }
 
+    fn describe(parameters: &Parameters, _: Purpose, label: &mut Label) {
+        label.bounds = parameters.bounds();
+    }
+
     fn presentation() -> Presentation {
-        static TITLES: Titles = Titles::of(&[atomic_commit::TITLES, names::TITLES]);
+        static TITLES: Titles = Titles::of(&[atomic_commit::TITLES, super::TITLES]);
         let flags = [
             (
                 Group::Main,
@@ -83,33 +83,9 @@ impl Family for ThreePhaseCommitEntry {
             (Group::Faults, "recovery lost-writes losses duplicates"),
             (Group::Timing, "timers"),
         ];
-        let mut shown = presentation::new::<Self>(&TITLES, &flags, "default three partition");
+        let mut shown = presentation::new(&TITLES, &flags, "default three partition");
         (shown.heading, shown.alias) = (Some("Three-phase commit"), Some("3pc"));
-        shown.headlines = vec![
-            Headline::holds(AGREEMENT, "agreement").with_bounds_of("three"),
-            Headline::holds(NON_BLOCKING, "non-blocking").with_bounds_of("three"),
-            Headline::violated_in(
-                AGREEMENT_PARTED,
-                "partition",
-                "a network partition breaks agreement",
-            ),
-        ];
         shown
-    }
-}
-
-impl HasBounds for ThreePhaseCommitEntry {
-    fn bounds(parameters: &Value) -> Bounds {
-        Sizes::of(parameters)
-            .main("participants", "participant")
-            .other("transactions", "transaction")
-            .main("crashes", "crash")
-            .main("losses", "loss")
-            .main_when("partition", true, "a partition")
-            .main_when("timers", "accurate", "synchrony")
-            .when("timers", "asynchronous", "inaccurate timeouts")
-            .when("duplicates", true, "duplicated messages")
-            .only()
     }
 }
 

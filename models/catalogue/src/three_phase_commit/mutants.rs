@@ -9,7 +9,7 @@ use quorate::three_phase_commit::{
 use quorate_actors::mutants::{self, Mutant};
 use quorate_actors::{with_constant, with_rule};
 
-use super::names;
+use super::NON_BLOCKING;
 use crate::atomic_commit;
 
 type Effects = Vec<Effect<ThreePhaseCommit<&'static dyn Rules>>>;
@@ -117,7 +117,7 @@ pub fn all() -> Vec<Mutant<ThreePhaseCommit<&'static dyn Rules>, dyn Rules>> {
         })
         .named(
             "promise-not-forced",
-            names::NON_BLOCKING,
+            NON_BLOCKING,
             "a Yes vote is sent before the prepare record is durable",
         )
         .at("recovering"),
@@ -142,21 +142,21 @@ pub fn all() -> Vec<Mutant<ThreePhaseCommit<&'static dyn Rules>, dyn Rules>> {
         Code::rewriting(acknowledges_once)
             .named(
                 "acknowledges-once",
-                names::NON_BLOCKING,
+                NON_BLOCKING,
                 "a resent PreCommit is not acknowledged",
             )
             .at("lossy"),
         Code::forgetting(|timer| matches!(timer, Timer::Resend { .. }))
             .named(
                 "never-resends",
-                names::NON_BLOCKING,
+                NON_BLOCKING,
                 "lost messages are never resent",
             )
             .at("lossy"),
         Code::forgetting(|timer| matches!(timer, Timer::Suspect { .. }))
             .named(
                 "never-suspects",
-                names::NON_BLOCKING,
+                NON_BLOCKING,
                 "no process suspects a failed coordinator",
             )
             .at("three"),
@@ -182,7 +182,7 @@ pub fn all() -> Vec<Mutant<ThreePhaseCommit<&'static dyn Rules>, dyn Rules>> {
         with_constant!(Rules, fn follows(bool) -> bool = true)
             .named(
                 "failed-coordinators-obeyed",
-                names::NON_BLOCKING,
+                NON_BLOCKING,
                 "a process obeys a coordinator that it suspects",
             )
             .at("recovering"),

@@ -1,13 +1,13 @@
-//! The parameters of a three-phase-commit model, and its named instances.
+//! The parameters of a three-phase-commit model.
 
 use clap::{ArgAction, Args, ValueEnum};
 use quorate_actors::faults::{Disks, LostWrites, parse_disks};
 use serde::Serialize;
 
-use super::names::{AGREEMENT_ALONE, AGREEMENT_ERRING, AGREEMENT_PARTED};
+use super::{AGREEMENT_ALONE, AGREEMENT_ERRING, AGREEMENT_PARTED};
 use crate::atomic_commit::AGREEMENT;
 use crate::atomic_commit::actors::{Client, Transactions};
-use crate::instances::Instances;
+use crate::presentation::Bounds;
 use crate::refusal::refuse;
 pub use crate::replication::scenario::Timers;
 
@@ -50,7 +50,7 @@ pub struct Parameters {
     pub recovery: bool,
     /// Let a crash lose the writes that are not synced yet
     #[arg(long, value_name = "WHICH", value_parser = parse_disks())]
-    #[serde(serialize_with = "crate::entry::serialize_disks")]
+    #[serde(serialize_with = "crate::disks::serialize_disks")]
     pub lost_writes: Disks,
     /// Maximum number of lost messages, besides those of a crashed sender
     #[arg(long, value_name = "COUNT")]
@@ -123,6 +123,22 @@ impl Parameters {
         Ok(())
     }
 
+    /// The bounds in words, for reports.
+    pub(super) fn bounds(&self) -> String {
+        Bounds::default()
+            .count(self.participants, "participant")
+            .count(self.transactions, "transaction")
+            .count(self.crashes, "crash")
+            .count(self.losses, "loss")
+            .when(self.partition, "a partition")
+            .note(match self.timers {
+                Timers::Accurate => "synchrony",
+                Timers::Asynchronous => "inaccurate timeouts",
+            })
+            .when(self.duplicates, "duplicated messages")
+            .text()
+    }
+
     pub(super) fn client(&self) -> Client {
         Client {
             transactions: Transactions::of(self.transactions, self.successive),
@@ -161,6 +177,3 @@ impl Parameters {
         }
     }
 }
-
-/// The named instances.
-pub static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));

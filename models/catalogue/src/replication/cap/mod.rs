@@ -7,14 +7,14 @@ use std::thread::available_parallelism;
 use clap::builder::PossibleValuesParser;
 use clap::{Arg, ArgMatches, Command};
 use quorate::mutant::Mutated;
-use quorate_checker::cli::{AddedCommand, Format, evidence, lanes, print, print_tables};
+use quorate_checker::cli::{AddedCommand, Format, evidence, pool, print, print_tables};
 use quorate_checker::entry::UsageError;
 use quorate_checker::report::{AddedTable, Cell, Outcome, PropertyReport, RunReport, json_line};
 use serde::Serialize;
 
 use super::atlas::{ROWS, WAYS};
 use super::atlas_table::title;
-use super::entry::Object;
+use super::family::Object;
 use super::write_once::parameters as write_once;
 
 pub(super) mod attack;
@@ -228,12 +228,12 @@ pub fn attack_all() -> Result<(Vec<Attacks>, Vec<Attacks>), UsageError> {
             mutants.push((it.mutant, model.object(it.instance, Some(it.mutant))?));
         }
     }
-    for it in quorate_actors::mutants::raft_with_scenarios() {
+    for it in quorate_actors::raft::mutants::without_clients() {
         if it.code.can_be_injected() {
             mutants.push((it.name, Box::new(raft::without_disks(&it.code))));
         }
     }
-    for it in quorate_actors::mutants::paxos() {
+    for it in quorate_actors::paxos::mutants::all() {
         if !it.code.overridden().is_empty() {
             let protocol = write_once::Parameters::default().protocol(it.code.rules);
             mutants.push((it.name, Box::new(Mutated::of(protocol))));
@@ -252,7 +252,7 @@ fn attack_each(objects: &[(&'static str, Box<dyn Object>)], states_max: usize) -
         name: objects[index].0,
         attacks: objects[index].1.attack(states_max),
     };
-    lanes::in_order(objects.len(), cores, attack, |attacks| {
+    pool::in_order(objects.len(), cores, attack, |attacks| {
         all.push(attacks);
         ControlFlow::Continue(())
     });

@@ -13,6 +13,7 @@ use quorate_checker::shown::Fact;
 use super::objects::{Objects, Reply};
 use super::{Copies, Key, Renumbering, Replicated, Value};
 
+pub(super) mod instances;
 pub mod mutants;
 pub(crate) mod parameters;
 

@@ -1,14 +1,15 @@
-//! Parameters and named instances for registers that are replicated through a Raft log.
+//! The parameters of a model of registers that are replicated through a Raft log.
 
 use clap::{Args, ValueEnum};
 use quorate::protocol::Protocol;
 use quorate::replication::log_based::{Configuration, LogBased, Reads, Rules};
 use serde::Serialize;
 
-use super::super::entry::ModelParameters;
+use super::super::family::ModelParameters;
 use super::super::objects::Objects;
 use super::super::scenario::{Scenario, Timers};
 use super::Registers;
+use crate::presentation::Bounds;
 
 /// The value that a read returns.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
@@ -78,6 +79,13 @@ impl ModelParameters for Parameters {
         }
         self.scenario
             .validate(Objects::Registers, registers.processes())
+    }
+
+    fn bounds(&self) -> String {
+        let protocol = Bounds::default()
+            .count(self.processes, "process")
+            .count(self.scenario.terms, "term");
+        self.scenario.bounds_after(protocol)
     }
 
     fn scenario(&self) -> &Scenario {

@@ -12,9 +12,10 @@ use super::objects::{Objects, Readable};
 use super::workload::Update;
 use super::{Copies, Key, Replicated};
 
+pub(super) mod instances;
 pub mod mutants;
 pub(crate) mod parameters;
-mod shown;
+mod view;
 
 /// The protocol. A mutant plants its bug by overriding a method of `Rules`.
 pub(crate) type Crdts<T> = OperationBased<Key, T, &'static dyn Rules>;
@@ -33,7 +34,7 @@ where
     }
 
     fn facts(&self, _: ProcessId, state: &State<Key, T>) -> Vec<Fact> {
-        shown::facts(self, state)
+        view::facts(self, state)
     }
 
     fn why_different(replicas: &[&State<Key, T>]) -> Option<&'static str> {

@@ -1,4 +1,4 @@
-//! The parameters and named instances of the model of operation-based CRDTs.
+//! The parameters of the model of operation-based CRDTs.
 
 use std::num::NonZeroU16;
 
@@ -8,10 +8,11 @@ use quorate::replication::operation_based::{DataType, OperationBased, Published,
 use serde::Serialize;
 
 use super::super::Value;
-use super::super::entry::ModelParameters;
+use super::super::family::ModelParameters;
 use super::super::objects::Objects;
 use super::super::scenario::Scenario;
 use super::Crdts;
+use crate::presentation::Bounds;
 
 /// A data type.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
@@ -67,6 +68,11 @@ impl ModelParameters for Parameters {
                 .validate(Objects::Registers, protocol.processes()),
             Kind::Set => self.scenario.validate(Objects::Sets, protocol.processes()),
         }
+    }
+
+    fn bounds(&self) -> String {
+        let protocol = Bounds::default().count(self.processes.get(), "process");
+        self.scenario.bounds_after(protocol)
     }
 
     fn scenario(&self) -> &Scenario {

@@ -1,4 +1,4 @@
-//! The parameters of a model of primary–backup replication, and its named instances.
+//! The parameters of a model of primary–backup replication.
 
 use clap::{Args, ValueEnum};
 use quorate::protocol::Protocol;
@@ -7,10 +7,11 @@ use quorate::replication::primary_backup::{
 };
 use serde::Serialize;
 
-use super::super::entry::ModelParameters;
+use super::super::family::ModelParameters;
 use super::super::objects::Objects;
 use super::super::scenario::Scenario;
 use super::Registers;
+use crate::presentation::Bounds;
 
 /// The time at which the primary responds to a write.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
@@ -95,6 +96,11 @@ impl ModelParameters for Parameters {
         let registers = registers.map_err(|error| error.to_string())?;
         self.scenario
             .validate(Objects::Registers, registers.processes())
+    }
+
+    fn bounds(&self) -> String {
+        let protocol = Bounds::default().count(self.processes, "process");
+        self.scenario.bounds_after(protocol)
     }
 
     fn scenario(&self) -> &Scenario {

@@ -1,13 +1,14 @@
-//! The parameters of a model of quorum registers, and its named instances.
+//! The parameters of a model of quorum registers.
 
 use clap::{ArgAction, Args, ValueEnum};
 use quorate::protocol::Protocol;
 use quorate::replication::quorum::{Configuration, QuorumRegisters, Repair, Rules, Tags};
 use serde::Serialize;
 
-use super::super::entry::ModelParameters;
+use super::super::family::ModelParameters;
 use super::super::objects::Objects;
 use super::super::scenario::Scenario;
+use crate::presentation::Bounds;
 
 /// How a write chooses its tag, the timestamp that orders it among other writes.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
@@ -106,6 +107,11 @@ impl ModelParameters for Parameters {
         let registers = registers.map_err(|error| error.to_string())?;
         self.scenario
             .validate(Objects::Registers, registers.processes())
+    }
+
+    fn bounds(&self) -> String {
+        let protocol = Bounds::default().count(self.replicas, "replica");
+        self.scenario.bounds_after(protocol)
     }
 
     fn scenario(&self) -> &Scenario {

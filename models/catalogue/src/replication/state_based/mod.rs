@@ -10,9 +10,10 @@ use super::objects::{Objects, Readable};
 use super::workload::Update;
 use super::{Copies, Key, Replicated};
 
+pub(super) mod instances;
 pub mod mutants;
 pub(crate) mod parameters;
-pub(super) mod shown;
+pub(super) mod view;
 
 /// The protocol. A mutant plants its bug by overriding a method of `Rules`.
 pub(crate) type Crdts<T> = StateBased<Key, T, &'static dyn Rules>;
@@ -31,6 +32,6 @@ where
     }
 
     fn facts(&self, _: ProcessId, state: &State<Key, T>) -> Vec<Fact> {
-        shown::facts(self, state)
+        view::facts(self, state)
     }
 }

@@ -10,9 +10,10 @@ use quorate_checker::shown::Fact;
 use super::objects::{Objects, Reply};
 use super::{Copies, Key, Replicated, Value};
 
+pub(super) mod instances;
 pub mod mutants;
 pub(crate) mod parameters;
-mod shown;
+mod view;
 
 /// The protocol. A mutant plants its bug by overriding a method of `Rules`.
 pub(crate) type Registers = TConnected<Key, Value, &'static dyn Rules>;
@@ -28,6 +29,6 @@ impl Replicated for Registers {
     }
 
     fn facts(&self, _: ProcessId, state: &State<Key, Value>) -> Vec<Fact> {
-        shown::facts(self, state)
+        view::facts(self, state)
     }
 }

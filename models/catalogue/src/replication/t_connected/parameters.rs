@@ -1,4 +1,4 @@
-//! The parameters of a model of t-connected registers, and its named instances.
+//! The parameters of a model of t-connected registers.
 
 use std::num::NonZeroU16;
 
@@ -7,10 +7,11 @@ use quorate::protocol::Protocol;
 use quorate::replication::t_connected::{Rules, TConnected};
 use serde::Serialize;
 
-use super::super::entry::ModelParameters;
+use super::super::family::ModelParameters;
 use super::super::objects::Objects;
 use super::super::scenario::Scenario;
 use super::Registers;
+use crate::presentation::Bounds;
 
 /// The parameters of a model, each a flag on the command line.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
@@ -45,6 +46,11 @@ impl ModelParameters for Parameters {
         let protocol = TConnected::<char, u8>::new(self.processes);
         self.scenario
             .validate(Objects::Registers, protocol.processes())
+    }
+
+    fn bounds(&self) -> String {
+        let protocol = Bounds::default().count(self.processes.get(), "process");
+        self.scenario.bounds_after(protocol)
     }
 
     fn scenario(&self) -> &Scenario {

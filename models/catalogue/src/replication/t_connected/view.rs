@@ -6,7 +6,7 @@ use quorate::replication::t_connected::State;
 use quorate_checker::shown::Fact;
 use quorate_checker::words::words;
 
-use crate::replication::state_based::shown::resent;
+use crate::replication::state_based::view::resent;
 use crate::replication::{Key, Value};
 
 /// The labelled values that the Explorer shows for a running process.

@@ -10,8 +10,9 @@ use quorate_checker::shown::Fact;
 
 use super::objects::{Objects, Reply};
 use super::{Copies, Key, Replicated, Value};
-use crate::registers::shown;
+use crate::registers::view;
 
+pub(super) mod instances;
 pub(crate) mod mutants;
 pub(crate) mod parameters;
 
@@ -30,7 +31,7 @@ impl Replicated for Registers {
     }
 
     fn facts(&self, _: ProcessId, state: &State<Key, Value>) -> Vec<Fact> {
-        shown::facts(self, state)
+        view::facts(self, state)
     }
 
     fn round(state: &State<Key, Value>) -> u64 {

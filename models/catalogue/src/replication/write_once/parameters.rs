@@ -1,15 +1,16 @@
-//! The parameters of a model of registers that are written once, and its named instances.
+//! The parameters of a model of registers that are written once.
 
 use clap::Args;
 use quorate::paxos::Rules;
 use quorate::protocol::Protocol;
 use serde::Serialize;
 
-use super::super::entry::ModelParameters;
+use super::super::family::ModelParameters;
 use super::super::objects::Objects;
 use super::super::scenario::Scenario;
 use super::super::{Key, Value};
 use super::Registers;
+use crate::presentation::Bounds;
 
 /// The parameters of a model, each a flag on the command line.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
@@ -49,6 +50,13 @@ impl ModelParameters for Parameters {
         let registers = registers.map_err(|error| error.to_string())?;
         self.scenario
             .validate(Objects::WriteOnceRegisters, registers.processes())
+    }
+
+    fn bounds(&self) -> String {
+        let protocol = Bounds::default()
+            .count(self.nodes, "node")
+            .count(self.scenario.terms, "round");
+        self.scenario.bounds_after(protocol)
     }
 
     fn scenario(&self) -> &Scenario {
