@@ -23,11 +23,11 @@ use criterion::{
     BenchmarkGroup, BenchmarkId, Criterion, SamplingMode, Throughput, criterion_group,
     criterion_main,
 };
+use quorate_actors::multi_paxos::MultiPaxosFamily;
 use quorate_actors::mutants::Code;
-use quorate_actors::raft;
-use quorate_actors::selection::Model as ActorModel;
+use quorate_actors::raft::{self, RaftFamily};
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{Flags, Purpose};
+use quorate_checker::entry::{Entry, Purpose};
 use quorate_checker::report::Outcome;
 use quorate_checker::{
     Claimed, Condition, Engine, Exploration, Property, Quorate, Settings, Walks,
@@ -256,15 +256,15 @@ fn raft_actors(criterion: &mut Criterion) {
 }
 
 /// Takes the walk that `simulate` takes for `seed`, and returns the number of its steps.
-fn steps_of_walk(model: &ActorModel, seed: u64, steps: usize) -> u64 {
+fn steps_of_walk(model: &dyn Entry, seed: u64, steps: usize) -> u64 {
     let settings = Settings {
         threads: 1,
         walks: Some(Walks { count: 1, steps }),
         first_seed: seed,
         ..Settings::default()
     };
-    let drawn = model.with(&Flags::of_text(&format!("--walk {seed}")));
-    let built = drawn.and_then(|it| it.build(Purpose::Simulate));
+    let drawn = model.selection().with(&format!("--walk {seed}"));
+    let built = model.build(&drawn, Purpose::Simulate);
     let report = built.expect("the model is valid").report(&settings);
     assert_ne!(report.outcome(), Outcome::NotAsExpected);
     report.states.generated as u64
@@ -273,11 +273,12 @@ fn steps_of_walk(model: &ActorModel, seed: u64, steps: usize) -> u64 {
 /// Steps per second on one thread. The longer walks show whether the cost of a step grows.
 fn walks(criterion: &mut Criterion) {
     let mut group = group(criterion, "walks");
-    for model in ActorModel::all().into_iter().filter(ActorModel::draws) {
+    let logs: [&dyn Entry; 2] = [&RaftFamily::NEW, &MultiPaxosFamily::NEW];
+    for model in logs {
         for steps in [1_000, 10_000] {
-            let walk = || (0..8).map(|seed| steps_of_walk(&model, seed, steps)).sum();
+            let walk = || (0..8).map(|seed| steps_of_walk(model, seed, steps)).sum();
             group.throughput(Throughput::Elements(walk()));
-            group.bench_function(BenchmarkId::new(model.names().command, steps), |bencher| {
+            group.bench_function(BenchmarkId::new(model.name(), steps), |bencher| {
                 bencher.iter(walk)
             });
         }

@@ -158,16 +158,22 @@ pub use {
 
 /// Models as the command line sees them: named instances and mutants.
 pub mod entry {
-    pub use crate::families::entry::{Entry, no_flags, parsed_flags};
+    pub use crate::families::built::{Label, Purpose, Walking};
+    pub use crate::families::checks::InstanceSummary;
+    pub use crate::families::entry::{
+        Entry, Example, SEARCH_HEADING, Searches, no_flags, parsed_flags,
+    };
     pub use crate::families::family::Family;
+    pub use crate::families::offered::Offered;
+    pub use crate::families::selection::{Flags, Selection};
+    pub use crate::families::variant::VariantOf;
     #[doc(hidden)]
     pub use crate::families::{
-        built::{Built, Label, Purpose, Walking},
-        checks::{Checks, Claim, Frame, Line, Row, Section},
-        entry::{Example, SEARCH_HEADING, Sizes, find},
-        selection::{Flags, Selection},
+        built::Built,
+        checks::{Checks, Claim, Line, Row},
+        entry::find,
     };
-    pub use crate::reports::summaries::{InstanceSummary, MutantSummary, UsageError};
+    pub use crate::reports::summaries::{MutantSummary, UsageError};
 }
 
 /// Compiles and runs the example of the manual.

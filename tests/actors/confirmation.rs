@@ -1,11 +1,11 @@
 //! `--engine stateright` on the four protocols.
 
 use quorate_actors::mutants::Code;
-use quorate_actors::selection::{Method, Row};
 use quorate_actors::two_phase_commit;
+use quorate_checker::instances::Method;
 use quorate_test_support::Text;
 
-use crate::sizes::deep_rows;
+use crate::sizes::{Row, deep_rows, default_run};
 use crate::{exits_with, report};
 
 /// For each property that the summary names, a bug that violates it at Stateright's size.
@@ -24,13 +24,13 @@ const PLANTED: [(&str, &str, &str); 9] = [
 #[test]
 #[ignore = "slow: .ci/run runs it"]
 fn stateright_finds_a_bug_for_each_property_that_the_default_run_lets_it_confirm() {
-    let mut rows = Row::default_run();
+    let mut rows = default_run();
     rows.retain(|it| it.method == Method::Stateright);
     assert_eq!(rows.len(), 4);
     for (model, mutant, property) in PLANTED {
-        let row = rows.iter().find(|it| it.model == model).unwrap();
+        let row = rows.iter().find(|it| it.model.name() == model).unwrap();
         let planted = format!("--mutant {mutant} --property '{property}' --threads 1");
-        let text = exits_with(1, &format!("{} {planted}", row.command()));
+        let text = exits_with(1, &format!("{} {planted}", row.command));
         text.assert_contains_all(&[&format!("{property} (violated)"), "    1. ", "Final state"]);
     }
 }
@@ -100,12 +100,14 @@ fn assert_that_stateright_finds_a_late_run_in_each(rows: Vec<Row>, count: usize)
         let Method::StaterightLiveness(word) = row.method else {
             continue;
         };
-        let late = LATE.iter().find(|it| (it.0, it.1) == (row.model, word));
+        let late = LATE
+            .iter()
+            .find(|it| (it.0, it.1) == (row.model.name(), word));
         let mutant = late.map_or("slow-heartbeat", |it| it.2);
-        let text = exits_with(1, &format!("{} --mutant {mutant}", row.command()));
+        let text = exits_with(1, &format!("{} --mutant {mutant}", row.command));
         let (_, json) = report(&format!(
             "{} --mutant {mutant}",
-            row.command().strip_prefix("check ").unwrap()
+            row.command.strip_prefix("check ").unwrap()
         ));
         Vec::from_iter(text.split_whitespace())
             .join(" ")
@@ -120,7 +122,7 @@ fn assert_that_stateright_finds_a_late_run_in_each(rows: Vec<Row>, count: usize)
 #[test]
 #[ignore = "slow: .ci/run runs it"]
 fn stateright_finds_a_late_run_in_each_size_at_which_the_default_run_confirms_liveness() {
-    assert_that_stateright_finds_a_late_run_in_each(Row::default_run(), 4);
+    assert_that_stateright_finds_a_late_run_in_each(default_run(), 4);
 }
 
 #[test]

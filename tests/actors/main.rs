@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use quorate::protocol::Protocol;
+use quorate_actors::mutants::Mutant;
 use quorate_test_support::{Running, Text, documentation, status_and_text};
 use serde_json::Value;
 
@@ -13,6 +15,7 @@ mod explore;
 mod flags;
 mod guide;
 mod help;
+mod instances;
 mod library;
 mod mutants;
 mod one_command_line;
@@ -86,6 +89,10 @@ fn report(arguments: &str) -> (i32, Value) {
     let (status, text) = run(&format!("check {arguments} --format json"));
     let report = serde_json::from_str(text.lines().next().unwrap_or_default());
     (status, report.unwrap_or_else(|_| panic!("{text}")))
+}
+
+fn mutant_named<P: Protocol, R: ?Sized>(all: Vec<Mutant<P, R>>, name: &str) -> Mutant<P, R> {
+    all.into_iter().find(|it| it.name == name).unwrap()
 }
 
 fn start(arguments: &str) -> Running {

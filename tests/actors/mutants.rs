@@ -3,9 +3,11 @@
 use std::collections::BTreeSet;
 
 use itertools::Itertools;
-use quorate_actors::selection::Model;
+use quorate::protocol::Protocol;
+use quorate_actors::mutants::Mutant;
+use quorate_actors::{multi_paxos, paxos, raft, two_phase_commit};
 
-use crate::sizes::searched_mutants;
+use crate::sizes::{models, searched_mutants};
 
 /// The names of the methods of the trait `Rules` in this source file.
 fn rules(source: &str) -> BTreeSet<&str> {
@@ -15,25 +17,34 @@ fn rules(source: &str) -> BTreeSet<&str> {
     methods.map(|it| it.split_once('(').unwrap().0).collect()
 }
 
+fn overridden<P: Protocol, R: ?Sized>(mutants: Vec<Mutant<P, R>>) -> BTreeSet<&'static str> {
+    let methods = mutants.iter().flat_map(|it| it.code.overridden());
+    methods.copied().collect()
+}
+
 #[test]
 fn each_method_of_rules_has_a_mutant() {
-    let sources = [
-        include_str!("../../src/two_phase_commit/rules.rs"),
-        include_str!("../../src/paxos/rules.rs"),
-        include_str!("../../src/raft/rules.rs"),
-        include_str!("../../src/multi_paxos/rules.rs"),
-    ];
-    for (model, source) in Model::all().iter().zip(sources) {
-        let name = model.names().command;
-        let overridden = model.planted().into_iter().flat_map(|it| it.overridden);
-        let overridden = BTreeSet::from_iter(overridden.copied());
-        assert_eq!(overridden, rules(source), "{name}");
-    }
+    assert_eq!(
+        overridden(two_phase_commit::mutants::all()),
+        rules(include_str!("../../src/two_phase_commit/rules.rs"))
+    );
+    assert_eq!(
+        overridden(paxos::mutants::all()),
+        rules(include_str!("../../src/paxos/rules.rs"))
+    );
+    assert_eq!(
+        overridden(raft::mutants::for_walks()),
+        rules(include_str!("../../src/raft/rules.rs"))
+    );
+    assert_eq!(
+        overridden(multi_paxos::mutants::for_walks()),
+        rules(include_str!("../../src/multi_paxos/rules.rs"))
+    );
 }
 
 #[test]
 fn each_assertion_has_a_mutant() {
-    for model in Model::all() {
+    for model in models() {
         let mut open = BTreeSet::from_iter(model.assertions());
         for mutant in searched_mutants(&model) {
             open.remove(mutant.breaks);
@@ -44,8 +55,8 @@ fn each_assertion_has_a_mutant() {
 
 #[test]
 fn no_two_mutants_of_a_protocol_have_the_same_summary() {
-    for model in Model::all() {
-        let all = model.planted().into_iter().unique_by(|it| it.name);
+    for model in models() {
+        let all = model.entry.mutants().into_iter().unique_by(|it| it.mutant);
         let repeated = Vec::from_iter(all.map(|it| it.summary).duplicates());
         assert!(repeated.is_empty(), "{repeated:?}");
     }

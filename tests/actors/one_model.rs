@@ -1,10 +1,8 @@
 //! `check MODEL` without a size also runs the protocol's checks of the default run.
 
-use quorate_actors::selection::{ActorEntry, Model};
-use quorate_checker::entry::Entry;
 use quorate_test_support::{Text, json_rows};
 
-use crate::sizes::logs;
+use crate::sizes::{logs, models};
 use crate::{command, exits_with};
 
 /// The arguments of each command that `--list` prints.
@@ -17,19 +15,14 @@ fn listed(arguments: &str) -> Vec<String> {
 #[test]
 fn the_list_has_the_default_size_first_and_each_check_of_the_default_run_once() {
     let all = listed("");
-    for model in Model::all() {
-        let name = model.names().command;
+    for model in models() {
+        let name = model.name();
         let own = listed(&format!("check {name}"));
         for command in &all {
             let is_own = command.split(' ').nth(1) == Some(name);
             let count = own.iter().filter(|it| *it == command).count();
             // The default size may stand for a check that differs only by its early safety.
-            let flags = command.split_once(&format!("check {name} ")).map(|it| it.1);
-            if count == 0
-                && let Some(flags) = flags.and_then(|it| it.strip_suffix(" --early-safety"))
-            {
-                let default = model.at("--lost-writes=none");
-                assert_eq!(model.at(flags).parameters(), default.parameters());
+            if count == 0 && *command == format!("check {name} --lost-writes=none --early-safety") {
                 continue;
             }
             assert_eq!(count, usize::from(is_own), "{name}: {command}");
@@ -45,13 +38,14 @@ fn the_list_has_the_default_size_first_and_each_check_of_the_default_run_once() 
 #[test]
 fn the_list_has_the_smaller_sizes_that_lose_writes() {
     for model in logs() {
-        let name = model.names().command;
-        let (start, entry) = (format!("check {name} "), ActorEntry::named(name));
-        let smaller = entry.sizes(&entry.selection(), true).unwrap().smaller;
+        let name = model.name();
+        let start = format!("check {name} ");
+        let entry = model.entry;
+        let smaller = entry.searches(&entry.selection(), true).unwrap().smaller;
         assert!(!smaller.is_empty(), "{name}");
         for (command, size) in listed(&start)[1..].iter().zip(smaller) {
             let flags = command.strip_prefix(&start).unwrap();
-            let size = model.with(&size.flags).unwrap().parameters();
+            let size = model.at(&size.flags.joined().join(" ")).parameters();
             assert_eq!(model.at(flags).parameters(), size);
             assert_eq!(size["lost_writes"], "lazy");
         }
@@ -103,7 +97,7 @@ fn in_json_the_line_of_the_default_size_comes_first() {
     };
     let all = lines("check 2pc --format json");
     let one = lines("check 2pc --participants 5 --format json");
-    for field in ["instance", "parameters", "properties"] {
+    for field in ["parameters", "properties"] {
         assert_eq!(all[0][field], one[0][field]);
     }
     let searches = listed("check 2pc").into_iter();

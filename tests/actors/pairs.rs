@@ -3,38 +3,42 @@
 use std::collections::BTreeSet;
 
 use itertools::Itertools;
-use quorate_actors::selection::{Model, Row};
 use quorate_test_support::Text;
 
 use crate::exits_with;
+use crate::sizes::{Row, default_run, models, row};
 
 const WITNESS: &str = "the features take effect in one run";
 
 fn pair(model: &str, features: [&str; 2]) -> Row {
-    let mut rows = Row::default_run().into_iter();
-    rows.find(|row| row.model == model && row.features == Some(features))
-        .unwrap()
+    row(model, &features.join("+"))
 }
 
 #[test]
 fn the_default_run_has_every_pair_of_features_that_one_model_can_have() {
-    let rows = Row::default_run();
-    for model in Model::all().iter().map(|it| it.names().command) {
+    let rows = default_run();
+    for model in models().map(|it| it.name()) {
         let refusal = match model {
             "2pc" | "paxos" => format!("check {model} --together nothing"),
             _ => format!("check {model} --scenario writes --together nothing"),
         };
         let text = exits_with(2, &refusal).split_whitespace().join(" ");
         let (_, known) = text.split_once("the model has ").unwrap();
-        let own = rows.iter().filter(|row| row.model == model);
-        let checked = BTreeSet::from_iter(own.filter_map(|row| row.features));
+        let own = rows
+            .iter()
+            .filter(|row| row.model.name() == model && row.is_pair);
+        let checked = BTreeSet::from_iter(own.map(|row| row.instance));
         for pair in Vec::from_iter(known.split(", "))
             .into_iter()
             .array_combinations::<2>()
         {
             let is_impossible = pair == ["small-phase-1", "small-phase-2"]
                 || pair.contains(&"lazy-records") && !pair.contains(&"lost-writes");
-            assert_eq!(checked.contains(&pair), !is_impossible, "{model} {pair:?}");
+            assert_eq!(
+                checked.contains(&*pair.join("+")),
+                !is_impossible,
+                "{model} {pair:?}"
+            );
         }
     }
 }
@@ -68,7 +72,7 @@ fn a_pair_has_its_witness_only_at_a_size_with_both_features() {
         ),
         ("multi-paxos", ["reads", "snapshots"], " --compacting=1", ""),
     ] {
-        let command = pair(model, features).command();
+        let command = pair(model, features).command;
         let words = |text: String| text.split_whitespace().join(" ");
         words(exits_with(0, &command)).assert_contains(WITNESS);
         words(exits_with(1, &command.replace(needed, instead)))
@@ -80,7 +84,7 @@ fn a_pair_has_its_witness_only_at_a_size_with_both_features() {
 fn only_a_transaction_after_the_restart_shows_that_an_old_vote_counts() {
     let row = pair("2pc", ["transactions", "new-epoch"]);
     let flags = format!("{} --mutant=counts-votes-of-an-earlier-run", row.flags);
-    let model = row.sized_model();
+    let model = row.model;
     assert!(crate::summary::detects(&model.at(&flags)));
     let without = flags.replace("--later-transaction", "");
     assert!(!crate::summary::detects(&model.at(&without)));

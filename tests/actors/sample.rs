@@ -1,9 +1,10 @@
 //! The command `sample`.
 
+use quorate_checker::instances::Method;
 use serde_json::Value;
 
 use crate::run;
-use crate::sizes::models;
+use crate::sizes::default_run;
 
 /// The exit status, and the distribution of a sample that has only one.
 fn sampled(arguments: &str) -> (i32, Value) {
@@ -14,12 +15,16 @@ fn sampled(arguments: &str) -> (i32, Value) {
 
 #[test]
 fn each_sampled_line_of_the_summary_has_a_mutant_that_misses_its_quantile() {
-    let lines = models().map(|model| (model.names().command, model.sampled_lines()));
-    for (command, line) in lines
-        .iter()
-        .flat_map(|it| it.1.iter().map(|line| (it.0, line)))
-    {
-        let mutant = line.mutant;
+    let mut rows = default_run();
+    rows.retain(|row| matches!(row.method, Method::Sample(_)));
+    assert!(!rows.is_empty());
+    for row in rows {
+        let command = row.model.name();
+        let mut mutants = row.model.entry.mutants().into_iter();
+        let mutant = mutants
+            .find(|it| it.instance == row.instance)
+            .unwrap()
+            .mutant;
         let (status, text) = run(&format!(
             "sample {command} --mutant {mutant} --runs 20 --from start"
         ));

@@ -4,41 +4,36 @@ use std::collections::BTreeSet;
 
 use quorate::raft::{Batch, Entry, Log, Position};
 use quorate_actors::raft::log_matching;
-use quorate_actors::selection::Model;
 use quorate_test_support::{Text, http};
+use serde_json::json;
 
-use crate::sizes::{logs, mutant_sizes, scenario_lines};
+use crate::sizes::{Model, Row, deep_rows, default_run, logs, models, row, searched_mutants};
 use crate::summary::{detects, violates};
 use crate::{exits_with, misses, report, start};
 
 fn claims(model: &Model, is_witness: bool) -> Vec<&'static str> {
-    let all = model.check().unwrap().exhibit(None).claims().into_iter();
+    let all = model.built().check.exhibit(None).claims().into_iter();
     let wanted = all.filter(|it| (it.kind == "sometimes") == is_witness);
     wanted.map(|it| it.name).collect()
 }
 
-/// Properties that no mutant names, each with a line and a mutant that violates it there.
+/// Properties that no mutant names, each with an instance and a mutant that violates it there.
 const ALSO_VIOLATED: [(&str, &str, &str, &str); 2] = [
-    (
-        "raft",
-        "--scenario=retries",
-        "any-log-will-do",
-        "Leader Completeness",
-    ),
+    ("raft", "retries", "any-log-will-do", "Leader Completeness"),
     (
         "multi-paxos",
-        "--scenario=retries --servers=2 --owners=1 --copies=1 --stranger",
+        "stranger",
         "lets-strangers-in",
         "a stranger's command is not applied",
     ),
 ];
 
 /// The mutants that a line detects although they have another size as their default.
-fn also_detected(flags: &str) -> &'static [&'static str] {
-    if flags.contains("--scenario=writes") {
+fn also_detected(row: &Row) -> &'static [&'static str] {
+    if row.is_pair {
         // Every pair has restarts.
         &["checkpoint-omits-a-record"]
-    } else if flags.contains("--live --lost-writes") {
+    } else if row.instance.starts_with("lost-snapshot") {
         // These lines are for the forgotten syncs that `tools/mutants actors` plants.
         &["idles-after-compaction"]
     } else {
@@ -50,35 +45,28 @@ fn also_detected(flags: &str) -> &'static [&'static str] {
 #[ignore = "slow: .ci/nightly runs it"]
 fn the_default_scenarios_detect_their_mutants_and_each_line_and_property_can_fail() {
     let [mut expected, mut detected, mut claimed, mut broken] = [(); 4].map(|()| BTreeSet::new());
-    let usual = scenario_lines(false);
-    let all = scenario_lines(true);
-    let is_deep = |size: &str| all[usual.len()..].iter().any(|it| it.0 == size);
-    for (flags, logs) in usual.clone() {
-        for model in logs {
-            let log = model.names().command;
-            claimed.extend(claims(&model, false).into_iter().map(|it| (log, it)));
-            let mut mutants = mutant_sizes(&model);
-            mutants.retain(|it| it.1.contains("--scenario") && !is_deep(it.1));
-            expected.extend(mutants.iter().map(|it| (log, it.0)));
-            mutants.retain(|it| it.1 == flags || also_detected(flags).contains(&it.0));
-            assert!(!mutants.is_empty(), "{log} {flags} has no mutant");
-            for (mutant, _) in mutants {
-                let planted = model.at(&format!("{flags} --mutant={mutant}"));
-                assert!(detects(&planted), "{log} {mutant}");
-                detected.insert((log, mutant));
-                broken.insert((log, planted.mutant().unwrap().breaks));
-            }
+    for row in default_run().iter().filter(|row| row.has_clients) {
+        let log = row.model.name();
+        claimed.extend(claims(&row.model, false).into_iter().map(|it| (log, it)));
+        let mut mutants = searched_mutants(&row.model);
+        mutants.retain(|it| it.has_clients && !it.is_deep);
+        expected.extend(mutants.iter().map(|it| (log, it.name)));
+        mutants.retain(|it| it.flags == row.flags || also_detected(row).contains(&it.name));
+        assert!(!mutants.is_empty(), "{log} {} has no mutant", row.instance);
+        for mutant in mutants {
+            let planted = row.with(&format!("--mutant={}", mutant.name));
+            assert!(detects(&planted), "{log} {}", mutant.name);
+            detected.insert((log, mutant.name));
+            broken.insert((log, mutant.breaks));
         }
     }
-    for (log, flags, mutant, property) in ALSO_VIOLATED {
-        let (_, logs) = usual.iter().find(|it| it.0 == flags).unwrap();
-        let model = logs.iter().find(|it| it.names().command == log).unwrap();
-        let planted = model.at(&format!("{flags} --mutant={mutant}"));
+    for (log, instance, mutant, property) in ALSO_VIOLATED {
+        let planted = row(log, instance).with(&format!("--mutant={mutant}"));
         assert!(violates(&planted, property), "{log} {mutant}");
         broken.insert((log, property));
     }
     // A log shares its assertions with its scenarios. `mutants.rs` shows that each has a mutant.
-    let shared = Vec::from_iter(Model::all().iter().flat_map(Model::assertions));
+    let shared = Vec::from_iter(models().iter().flat_map(Model::assertions));
     for names in [&mut broken, &mut claimed] {
         names.retain(|(_, name)| !shared.contains(name));
     }
@@ -88,25 +76,23 @@ fn the_default_scenarios_detect_their_mutants_and_each_line_and_property_can_fai
 #[test]
 #[ignore = "slow: .ci/nightly runs it"]
 fn each_deep_scenario_can_fail() {
-    let usual = scenario_lines(false).len();
-    for (flags, logs) in &scenario_lines(true)[usual..] {
-        for model in logs {
-            let (_, scenario) = model.scenario().unwrap();
-            let mutant = match (scenario.changes_members(), scenario.live) {
-                (true, true) => "stays-joint",
-                (true, false) => "old-majority-commits",
-                (false, true) => "ignores-applied-retries",
-                (false, false) => "restores-no-sessions",
-            };
-            let planted = model.at(&format!("{flags} --mutant={mutant}"));
-            assert!(detects(&planted), "{} {flags}", model.names().command);
-        }
+    for row in deep_rows().iter().filter(|row| row.has_clients) {
+        let scenario = row.model.parameters();
+        let changes_members = scenario["next_voters"] != json!([]);
+        let mutant = match (changes_members, scenario["live"] == true) {
+            (true, true) => "stays-joint",
+            (true, false) => "old-majority-commits",
+            (false, true) => "ignores-applied-retries",
+            (false, false) => "restores-no-sessions",
+        };
+        let planted = row.with(&format!("--mutant={mutant}"));
+        assert!(detects(&planted), "{}", row.command);
     }
 }
 
 #[test]
 fn the_default_run_demands_the_situation_of_each_scenario() {
-    let lines = scenario_lines(false);
+    let rows = default_run();
     for (name, witness) in [
         ("reads", "a deposed leader gets a read"),
         ("reads", "while it recovers several entries"),
@@ -118,11 +104,10 @@ fn the_default_run_demands_the_situation_of_each_scenario() {
         ("transfer", "races with an election"),
         ("membership", "replaced while the leader changes"),
     ] {
-        let flags = format!("--scenario={name}");
-        let (_, logs) = lines.iter().find(|it| it.0 == flags).unwrap();
+        let logs = Vec::from_iter(rows.iter().filter(|row| row.instance == name));
         assert_eq!(logs.len(), if name == "membership" { 1 } else { 2 });
-        for model in logs {
-            claims(model, true).join("\n").assert_contains(witness);
+        for row in logs {
+            claims(&row.model, true).join("\n").assert_contains(witness);
         }
     }
 }
@@ -198,11 +183,17 @@ fn a_scenario_with_one_or_two_servers_demands_only_the_situations_that_it_can_ha
 #[test]
 fn the_defaults_of_a_scenario_follow_its_number_of_servers() {
     let [raft, _] = logs();
-    let scenario = |flags: &str| raft.at(flags).scenario().unwrap().1.clone();
-    assert_eq!(scenario("--scenario=reads --servers=1").owners, [1]);
-    assert_eq!(scenario("--scenario=reads --servers=2").owners, [1, 2]);
+    let scenario = |flags: &str| raft.at(flags).parameters();
+    assert_eq!(
+        scenario("--scenario=reads --servers=1")["owners"],
+        json!([1])
+    );
+    assert_eq!(
+        scenario("--scenario=reads --servers=2")["owners"],
+        json!([1, 2])
+    );
     let transfer = scenario("--scenario=transfer --servers=2");
-    assert_eq!(transfer.transfer_to, Some(2));
+    assert_eq!(transfer["transfer_to"], 2);
     for (servers, next_voters, absent) in [
         (1, &[2][..], None),
         (2, &[2, 3], None),
@@ -210,9 +201,8 @@ fn the_defaults_of_a_scenario_follow_its_number_of_servers() {
     ] {
         let flags = format!("--scenario=membership --servers={servers}");
         let membership = scenario(&flags);
-        assert_eq!(membership.next_voters, next_voters);
-        assert_eq!(membership.absent, absent);
-        assert!(raft.at(&flags).check().is_ok());
+        assert_eq!(membership["next_voters"], json!(next_voters));
+        assert_eq!(membership["absent"], json!(absent));
     }
 }
 

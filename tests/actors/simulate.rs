@@ -1,10 +1,10 @@
 //! Random walks.
 
-use quorate_actors::selection::{Model, SEEDS, WITNESSES};
+use quorate_actors::logs::instances::{SEEDS, WITNESSES};
 use quorate_test_support::{Running, Text, http};
 use serde_json::Value;
 
-use crate::sizes::logs;
+use crate::sizes::{logs, models};
 use crate::{command, exits_with, start};
 
 const STALE_READ: &str =
@@ -33,8 +33,8 @@ fn arguments<'a>(text: &'a str, label: &str) -> &'a str {
 
 #[test]
 fn each_model_reaches_its_goals_with_the_same_walks_on_any_number_of_threads() {
-    for model in Model::all() {
-        let walks = format!("{} --seed 7 --seeds 4 --steps 200", model.names().command);
+    for model in models() {
+        let walks = format!("{} --seed 7 --seeds 4 --steps 200", model.name());
         let alone = tally(&format!("{walks} --threads 1"));
         assert_eq!(alone, tally(&format!("{walks} --threads 3")));
         assert_eq!(alone["last_seed"], 10);
@@ -137,7 +137,7 @@ fn a_bad_simulation_is_refused_with_its_cause() {
 #[ignore = "slow: .ci/nightly runs it"]
 fn other_seeds_also_meet_the_demand_of_the_summary() {
     for model in logs() {
-        let log = model.names().command;
+        let log = model.name();
         for first in (1..5).map(|it| it * SEEDS) {
             tally(&format!(
                 "{log} --seed {first} --seeds {SEEDS} --witnesses {WITNESSES}"

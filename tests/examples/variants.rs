@@ -117,7 +117,7 @@ fn the_checks_of_the_example_find_figure_8() {
 
 #[test]
 fn the_first_check_of_the_example_finds_a_copy_that_counts_before_its_sync() {
-    let mut all = mutants::raft().into_iter();
+    let mut all = quorate_actors::raft::mutants::without_clients().into_iter();
     let mut code = all
         .find(|it| it.name == "counts-unsynced-entries")
         .unwrap()

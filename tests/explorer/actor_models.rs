@@ -1,7 +1,6 @@
 //! The three protocols as actor models, in Stateright's page.
 
-use quorate_actors::mutants::{self, Code};
-use quorate_actors::selection::ActorEntry;
+use quorate_actors::mutants::Code;
 use quorate_actors::{paxos, raft, two_phase_commit};
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{Entry, MutantSummary};
@@ -119,8 +118,11 @@ async fn opens_with_verdicts(page: &Page) -> Result {
 }
 
 async fn opens_a_mutant(page: &Page) -> Result {
-    let mutant = mutants::paxos().pop().unwrap();
-    let mut listed = ActorEntry::named("paxos").mutants().into_iter();
+    let mutant = paxos::mutants::all()
+        .into_iter()
+        .find(|it| it.name == "gives-up-when-rejected")
+        .unwrap();
+    let mut listed = paxos::PaxosFamily.mutants().into_iter();
     let summary = listed.find(|it| it.mutant == mutant.name);
     explore(
         page,
@@ -133,8 +135,10 @@ async fn opens_a_mutant(page: &Page) -> Result {
 }
 
 async fn misses_a_deadline(page: &Page) -> Result {
-    let listed = ActorEntry::named("raft");
-    let mut all = mutants::raft().into_iter().zip(listed.mutants());
+    let listed = raft::RaftFamily::NEW;
+    let mut all = raft::mutants::without_clients()
+        .into_iter()
+        .zip(listed.mutants());
     let (mutant, summary) = all.find(|it| it.0.name == "slow-heartbeat").unwrap();
     explore(
         page,
@@ -231,8 +235,10 @@ async fn elects(page: &Page) -> Result {
 
 async fn is_undecided(page: &Page) -> Result {
     // The search stops once it has decided the property that the mutant violates.
-    let listed = ActorEntry::named("raft");
-    let mut all = mutants::raft().into_iter().zip(listed.mutants());
+    let listed = raft::RaftFamily::NEW;
+    let mut all = raft::mutants::without_clients()
+        .into_iter()
+        .zip(listed.mutants());
     let (mutant, summary) = all.find(|it| it.0.name == "votes-twice").unwrap();
     let model = raft::check(raft::Size::default(), mutant.code);
     explore(page, model, Some(summary)).await?;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clap::{ArgAction, Args};
-use quorate_engine::check::{Check, LATE_SAFETY, Method};
+use quorate_engine::check::{ErasedCheck, LATE_SAFETY, Strategy};
 use serde::Serialize;
 
 use crate::properties::Strength;
@@ -14,7 +14,7 @@ use crate::search::actors::erased::Split;
 use crate::search::{FingerprintBits, Settings};
 
 #[derive(Args, Clone, Copy, Default, Serialize)]
-pub struct Flags {
+pub struct SearchFlags {
     /// Check only the runs of at most this many steps
     #[arg(long, value_name = "STEPS")]
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -41,7 +41,7 @@ pub struct Flags {
     pub rounds: Option<bool>,
 }
 
-impl Flags {
+impl SearchFlags {
     pub fn or(self, defaults: Self) -> Self {
         Self {
             depth: self.depth.or(defaults.depth),
@@ -77,7 +77,7 @@ pub struct Choices {
     /// Whether the search stops at the first unexpected violation.
     pub fails_fast: bool,
     pub has_fairness: bool,
-    pub flags: Flags,
+    pub flags: SearchFlags,
     pub time_max: Option<Duration>,
     /// The memory limit in bytes.
     pub memory_max: Option<usize>,
@@ -89,7 +89,7 @@ impl Choices {
     /// # Panics
     ///
     /// If the model lacks a deselected property.
-    pub fn deselect(&self, check: &mut Check) {
+    pub fn deselect(&self, check: &mut ErasedCheck) {
         check.note_stray_descriptions();
         let properties = &mut check.claimed.properties;
         for name in &self.deselected {
@@ -100,7 +100,7 @@ impl Choices {
     }
 
     /// The stray messages that `check` has met, except those to an id that the user has named.
-    pub fn stray_messages(&self, check: &Check) -> Vec<StrayMessage> {
+    pub fn stray_messages(&self, check: &ErasedCheck) -> Vec<StrayMessage> {
         let mut messages = check.stray_messages();
         messages.retain(|it| it.to >= self.actor_names.len());
         messages
@@ -110,17 +110,17 @@ impl Choices {
     /// `declarations.md` has the whole table.
     pub fn unused(
         &self,
-        check: &Check,
-        method: Option<Method>,
+        check: &ErasedCheck,
+        method: Option<Strategy>,
         settings: &Settings<'_>,
     ) -> Vec<&'static str> {
         let (is_own, is_full) = (
-            method.is_some_and(Method::is_own_search),
-            matches!(method, Some(Method::Full)),
+            method.is_some_and(Strategy::is_own_search),
+            matches!(method, Some(Strategy::Full)),
         );
         let has_depth =
-            is_full || matches!(method, Some(Method::Timed)) && !check.is_timed_from_start();
-        let is_walk = matches!(method, Some(Method::Walks(_)));
+            is_full || matches!(method, Some(Strategy::Timed)) && !check.is_timed_from_start();
+        let is_walk = matches!(method, Some(Strategy::Walks(_)));
         let strength = check.phases().map(|_| check.default_strength);
         let all = [
             (
@@ -134,7 +134,7 @@ impl Choices {
             ),
             (
                 "rounds",
-                self.flags.rounds == Some(true) && !matches!(method, Some(Method::Rounds)),
+                self.flags.rounds == Some(true) && !matches!(method, Some(Strategy::Rounds)),
             ),
             (
                 "--fingerprint",
@@ -146,7 +146,8 @@ impl Choices {
             ),
             (
                 "--trust-hash false",
-                self.flags.trust_hash == Some(false) && matches!(method, Some(Method::Stateright)),
+                self.flags.trust_hash == Some(false)
+                    && matches!(method, Some(Strategy::Stateright)),
             ),
             (
                 "added fairness",
@@ -166,7 +167,7 @@ impl Choices {
             ),
             (
                 "the model's losses, duplicates and restarts, which timed runs lack",
-                method.is_none_or(|it| matches!(it, Method::Walks(_)))
+                method.is_none_or(|it| matches!(it, Strategy::Walks(_)))
                     && (check.phases()).is_some_and(|it| !it.omitted_faults().is_empty()),
             ),
             (
@@ -178,7 +179,7 @@ impl Choices {
                 "broken links or deaf actors",
                 check.phases().is_some_and(|it| !it.broken_links.is_empty())
                     && !settings.confirms_liveness
-                    && method.is_some_and(|it| !it.stabilises() || matches!(it, Method::Rounds)),
+                    && method.is_some_and(|it| !it.stabilises() || matches!(it, Strategy::Rounds)),
             ),
             (
                 "a host",
@@ -213,16 +214,16 @@ impl Choices {
 }
 
 /// Whether `method` can tell states apart only by their hashes, as Stateright's searches do.
-fn can_trust_hash(check: &Check, method: Option<Method>) -> bool {
+fn can_trust_hash(check: &ErasedCheck, method: Option<Strategy>) -> bool {
     match method {
         // Only the `ActorModel`'s own liveness properties then need the full search.
-        Some(Method::Timed) if check.is_timed_from_start() => {
+        Some(Strategy::Timed) if check.is_timed_from_start() => {
             let mut all = check.claimed.properties.iter();
             all.any(|it| it.condition.is_liveness() && check.declared_kind(it.name).is_some())
         }
         // A walk of actors keeps no visited states.
-        Some(Method::Walks(_)) => check.actors.is_none(),
-        Some(Method::Full | Method::Timed | Method::Stateright) => true,
-        Some(Method::Rounds | Method::Subsumption) | None => false,
+        Some(Strategy::Walks(_)) => check.actors.is_none(),
+        Some(Strategy::Full | Strategy::Timed | Strategy::Stateright) => true,
+        Some(Strategy::Rounds | Strategy::Subsumption) | None => false,
     }
 }

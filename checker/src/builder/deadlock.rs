@@ -11,12 +11,12 @@ use crate::search::actors::{CheckableActor, History};
 /// Says which steps count as progress. It does not take the steps itself, so that a program compiles
 /// `Model::next_state` for its own types only if it calls `deadlock_free`.
 #[derive_where(Clone, Copy)]
-pub struct Progress<M: Model> {
+pub struct ProgressTest<M: Model> {
     counts: fn(&M::Action) -> bool,
     differs: fn(M::State, &M::State) -> bool,
 }
 
-impl<M: Checkable> Progress<M> {
+impl<M: Checkable> ProgressTest<M> {
     /// Any step to a different state counts, even if that state fails `within_boundary`. The drops
     /// and crashes of an `ActorModel` do not.
     pub fn of_model() -> Self {
@@ -41,8 +41,8 @@ impl<M: Checkable> Progress<M> {
 
 /// Drops, crashes and deliveries without an effect do not count.
 pub fn of_actors<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>()
--> Progress<ActorModel<A, C, H>> {
-    Progress {
+-> ProgressTest<ActorModel<A, C, H>> {
+    ProgressTest {
         counts: |action| {
             !matches!(
                 action,

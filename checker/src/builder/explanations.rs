@@ -2,7 +2,7 @@
 
 use itertools::Itertools;
 use quorate_engine::check::{
-    Check, Checked, Coverage, IGNORED_ADVICE, Kind, LATE_SAFETY, Method, selected,
+    Checked, Coverage, ErasedCheck, IGNORED_ADVICE, Kind, LATE_SAFETY, Strategy, selected,
 };
 use stateright::Model;
 
@@ -42,7 +42,7 @@ const DECLARED: &str = "the properties and the boundary ignore the network (decl
 
 /// The report of a search. `settings` are those of the request, with the builder's `choices`.
 pub fn report(
-    check: &Check,
+    check: &ErasedCheck,
     checked: &Checked,
     choices: &Choices,
     request: &Request<'_>,
@@ -68,7 +68,7 @@ pub fn report(
 }
 
 pub struct Explanation<'a> {
-    pub check: &'a Check,
+    pub check: &'a ErasedCheck,
     pub checked: &'a Checked,
     pub choices: &'a Choices,
     pub settings: &'a Settings<'a>,
@@ -185,7 +185,7 @@ impl Explanation<'_> {
         if { late }.any(is_early) && !unchecked.contains(&LATE_SAFETY) {
             unchecked.push(LATE_SAFETY);
         }
-        if let method @ Method::Walks(_) = self.checked.method {
+        if let method @ Strategy::Walks(_) = self.checked.method {
             // Walks leave every property undecided, so that verdict would not reveal the omission.
             for it in &report.properties {
                 let is_skipped = method.coverage(self.check, it.name) == Coverage::NoRun;
@@ -200,7 +200,8 @@ impl Explanation<'_> {
                 }
             }
         }
-        if self.check.scopes.demands_all_rounds() && !matches!(self.checked.method, Method::Rounds)
+        if self.check.scopes.demands_all_rounds()
+            && !matches!(self.checked.method, Strategy::Rounds)
         {
             unchecked.push(ALL_ROUNDS);
             // Walks and Stateright's engines are documented to omit it.
@@ -246,12 +247,12 @@ impl Explanation<'_> {
         let keeps_states = !self.choices.interns && self.choices.flags.trust_hash != Some(true);
         match (report.stopped, self.checked.method) {
             (Some(Stop::Depth(_)), _) => &[NEEDS_DEPTH],
-            (_, Method::Rounds | Method::Subsumption | Method::Timed) => &[],
+            (_, Strategy::Rounds | Strategy::Subsumption | Strategy::Timed) => &[],
             (Some(Stop::Search(End::Boundary(_))), _) => match self.check.kind {
                 Kind::Actors => &[LEAVES_BOUNDARY, RETRIES],
                 _ => &[LEAVES_BOUNDARY],
             },
-            (Some(Stop::Search(End::Memory)), Method::Full) if keeps_states => {
+            (Some(Stop::Search(End::Memory)), Strategy::Full) if keeps_states => {
                 match self.check.kind {
                     Kind::Actors => &[NEEDS_MEMORY, INTERNS],
                     _ => &[NEEDS_MEMORY],
@@ -483,7 +484,7 @@ impl Explanation<'_> {
             report.note_subsumption(tuples, facts.is_merged);
             report.symmetry.clone_from(&facts.symmetry);
         }
-        let checks_later = matches!(self.checked.method, Method::Timed)
+        let checks_later = matches!(self.checked.method, Strategy::Timed)
             && self
                 .check
                 .phases()

@@ -3,7 +3,7 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
-use quorate_engine::check::{Check, Checked, Early, selected};
+use quorate_engine::check::{Checked, Early, ErasedCheck, selected};
 
 use super::choices::Choices;
 use super::explanations::report;
@@ -11,13 +11,13 @@ use super::invariants::check_along_counterexamples;
 use super::views::explaining;
 use crate::families::request::Request;
 use crate::reports::actors::ActorView;
-use crate::reports::model_view::{Exhibit, Found, Watched};
+use crate::reports::model_view::{Found, ModelView, Watched};
 use crate::reports::report::{Report, Stop};
 use crate::reports::shown::AsTree;
 use crate::search::erased::ErasedModel;
 use crate::tell;
 
-pub fn exhibit(mut check: Check, mut choices: Choices) -> Exhibit {
+pub fn exhibit(mut check: ErasedCheck, mut choices: Choices) -> ModelView {
     // Only the Explorer decides when its search stops.
     choices.flags.stop_early = None;
     let drops_symmetry =
@@ -34,13 +34,13 @@ pub fn exhibit(mut check: Check, mut choices: Choices) -> Exhibit {
         search(&check, &choices, properties.len(), watched)
     };
     match view {
-        Some(view) => Exhibit::of_shared(model, properties, fairness, view, search),
-        None => Exhibit::of_shared(model, properties, fairness, AsTree, search),
+        Some(view) => ModelView::of_shared(model, properties, fairness, view, search),
+        None => ModelView::of_shared(model, properties, fairness, AsTree, search),
     }
 }
 
 /// `declared` is the number of the user's properties.
-fn search(check: &Check, choices: &Choices, declared: usize, watched: Watched<'_>) -> Found {
+fn search(check: &ErasedCheck, choices: &Choices, declared: usize, watched: Watched<'_>) -> Found {
     let model = &check.claimed.model;
     let early = |it| _ = watched.early.map(|early| early(Found::of(model, &it)));
     let early: Early<'_> = watched.early.and(Some(&early));

@@ -3,14 +3,14 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use quorate_engine::check::{Check, Checked};
+use quorate_engine::check::{Checked, ErasedCheck};
 
 use crate::properties::validate::steps;
 use crate::properties::{Answer, Condition, Run};
 use crate::search::erased::ErasedModel;
 
 /// Refutes each undecided safety property that an unexpected counterexample to liveness violates.
-pub fn check_along_counterexamples(check: &Check, checked: &mut Checked) {
+pub fn check_along_counterexamples(check: &ErasedCheck, checked: &mut Checked) {
     let mut runs = Vec::new();
     for verdict in &checked.found.verdicts {
         if verdict.property.expected

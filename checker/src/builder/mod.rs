@@ -16,7 +16,7 @@ use crate::cli::single_model::Confirmed;
 use crate::families::check::AnyModel;
 use crate::families::request::Request;
 use crate::properties::{Checkable, Condition, Fairness, NO_DEADLOCK, Property, Strength};
-use crate::reports::model_view::Exhibit;
+use crate::reports::model_view::ModelView;
 use crate::reports::report::Report;
 use crate::reports::samples::{SampleReport, Sampling};
 use crate::reports::summaries::{MutantSummary, UsageError};
@@ -141,7 +141,7 @@ pub struct ModelCheck<M: Model> {
     check: Declaration<M>,
     choices: Choices,
     /// Replaces the deadlock check's test of whether a state can make progress.
-    progresses: Option<deadlock::Progress<M>>,
+    progresses: Option<deadlock::ProgressTest<M>>,
     is_phased: bool,
 }
 
@@ -250,7 +250,9 @@ impl<M: Checkable> ModelCheck<M> {
             !self.check.is_guarded(),
             "call `deadlock_free` before `guarded`"
         );
-        let progress = self.progresses.unwrap_or_else(deadlock::Progress::of_model);
+        let progress = self
+            .progresses
+            .unwrap_or_else(deadlock::ProgressTest::of_model);
         let is_final = Arc::new(is_final);
         let may_end = Arc::clone(&is_final);
         let condition = Condition::always(move |model, state| {
@@ -507,7 +509,7 @@ impl<M: Checkable> AnyModel for ModelCheck<M> {
         self.erase().sampled(settings)
     }
 
-    fn exhibit(&self, mutant: Option<&MutantSummary>) -> Exhibit {
+    fn exhibit(&self, mutant: Option<&MutantSummary>) -> ModelView {
         self.erase().exhibit(mutant)
     }
 }

@@ -4,9 +4,9 @@ use std::ffi::OsString;
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use quorate_engine::check::Check;
+use quorate_engine::check::ErasedCheck;
 
-use super::choices::{Choices, Flags};
+use super::choices::{Choices, SearchFlags};
 use super::explanations::report;
 use super::explorer_searches::exhibit;
 use super::invariants::check_along_counterexamples;
@@ -14,7 +14,7 @@ use super::sample_plan::sample;
 use crate::cli::single_model::{Confirmed, Program};
 use crate::families::check::{AnyModel, NEEDS_ACTORS};
 use crate::families::request::Request;
-use crate::reports::model_view::Exhibit;
+use crate::reports::model_view::ModelView;
 use crate::reports::report::Report;
 use crate::reports::samples::{SampleReport, Sampling};
 use crate::reports::summaries::{MutantSummary, UsageError};
@@ -25,9 +25,9 @@ pub const NEEDS_HINTS: &str = "the model declares no rounds: call `ModelCheck::r
 /// A [`ModelCheck`](super::ModelCheck) without its types.
 #[derive(Clone)]
 pub struct Erased {
-    pub make: Arc<dyn Fn() -> Check + Send + Sync>,
+    pub make: Arc<dyn Fn() -> ErasedCheck + Send + Sync>,
     /// For a model in which the search meets only timers without a duration.
-    pub make_with_turns: Arc<dyn Fn() -> Check + Send + Sync>,
+    pub make_with_turns: Arc<dyn Fn() -> ErasedCheck + Send + Sync>,
     pub choices: Choices,
 }
 
@@ -50,15 +50,15 @@ impl Erased {
         self.program().assert_with_stateright(confirmed)
     }
 
-    fn program(self) -> Program<Flags> {
+    fn program(self) -> Program<SearchFlags> {
         Program {
             name: self.choices.name,
-            parameters: Flags::default(),
+            parameters: SearchFlags::default(),
             build: Box::new(move |flags| Ok(Box::new(self.with_flags(flags)?))),
         }
     }
 
-    fn with_flags(&self, flags: &Flags) -> Result<Self, &'static str> {
+    fn with_flags(&self, flags: &SearchFlags) -> Result<Self, &'static str> {
         let check = (self.make)();
         let has_symmetry = check.has_representative
             || check
@@ -82,7 +82,7 @@ impl Erased {
         Ok(own)
     }
 
-    fn with_choices(&self, mut check: Check) -> Check {
+    fn with_choices(&self, mut check: ErasedCheck) -> ErasedCheck {
         self.choices.deselect(&mut check);
         if self.choices.flags.symmetry == Some(false) {
             check.forget_symmetry();
@@ -120,7 +120,7 @@ impl AnyModel for Erased {
         sample(check, &self.choices, settings)
     }
 
-    fn exhibit(&self, _: Option<&MutantSummary>) -> Exhibit {
+    fn exhibit(&self, _: Option<&MutantSummary>) -> ModelView {
         exhibit(self.with_choices((self.make)()), self.choices.clone())
     }
 }

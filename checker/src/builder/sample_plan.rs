@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use itertools::Itertools;
-use quorate_engine::check::Check;
+use quorate_engine::check::ErasedCheck;
 
 use super::choices::Choices;
 use super::sampler::Collector;
@@ -17,7 +17,7 @@ use crate::search::actors::{Beginning, Sampled, Target};
 use crate::search::monitor::Monitor;
 
 pub fn sample(
-    mut check: Check,
+    mut check: ErasedCheck,
     choices: &Choices,
     settings: &Sampling,
 ) -> Result<SampleReport, UsageError> {
@@ -26,7 +26,7 @@ pub fn sample(
 }
 
 fn sample_selected(
-    check: &Check,
+    check: &ErasedCheck,
     choices: &Choices,
     settings: &Sampling,
 ) -> Result<SampleReport, String> {
@@ -98,7 +98,7 @@ fn limits<'a>(choices: &Choices, settings: &'a Sampling) -> Settings<'a> {
     choices.applied_to(&limits)
 }
 
-fn empty_report(check: &Check, sampler: &Sampled, settings: &Sampling) -> SampleReport {
+fn empty_report(check: &ErasedCheck, sampler: &Sampled, settings: &Sampling) -> SampleReport {
     let observations = sampler.properties.iter().map(|it| Observation {
         property: it.name,
         is_witness: it.condition.witness_is_example(),

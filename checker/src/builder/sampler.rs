@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use itertools::Itertools;
-use quorate_engine::check::Check;
+use quorate_engine::check::ErasedCheck;
 use stateright::actor::Id;
 
 use crate::reports::report::RunReport;
@@ -20,7 +20,7 @@ const BATCH: usize = 128;
 const SHOWN_MAX: usize = 300;
 
 pub struct Collector<'a> {
-    pub check: &'a Check,
+    pub check: &'a ErasedCheck,
     pub sampler: &'a Sampled,
     pub settings: &'a Sampling,
     pub targets: Vec<Target>,

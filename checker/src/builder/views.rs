@@ -6,7 +6,7 @@ use std::hash::Hash;
 use std::sync::Arc;
 
 use itertools::Itertools;
-use quorate_engine::check::Check;
+use quorate_engine::check::ErasedCheck;
 use stateright::actor::{ActorModel, Id};
 
 use super::ModelCheck;
@@ -76,7 +76,7 @@ fn revealed<T: 'static>(value: &dyn Any) -> &T {
 
 /// What a model can say about its counterexamples.
 pub struct Describer<'a> {
-    pub check: &'a Check,
+    pub check: &'a ErasedCheck,
     pub run_descriptions: &'a [(&'static str, RunDescription)],
     pub view: &'a ActorView<ErasedModel>,
 }
@@ -128,7 +128,7 @@ impl Describer<'_> {
 /// The view of an actor model that explains its violations, as the Explorer needs it.
 pub fn explaining(
     view: ActorView<ErasedModel>,
-    check: &Arc<Check>,
+    check: &Arc<ErasedCheck>,
     run_descriptions: Vec<(&'static str, RunDescription)>,
 ) -> ActorView<ErasedModel> {
     let check = Arc::clone(check);

@@ -160,11 +160,7 @@ impl<'a> Undecided<'a> {
         let is_described = |name: &str, value: u64| {
             let flag = format!("--{} {}", name.replace('_', "-"), value - 1);
             let built = entry.build(&self.label.selection.with(&flag), Purpose::Check);
-            let describe = |label: &Label| match label.presentation.largest_bounds {
-                Some(describe) => describe(&[&label.parameters]),
-                None => label.bounds.clone(),
-            };
-            built.is_ok_and(|it| describe(&it.label) != describe(self.label))
+            built.is_ok_and(|it| it.label.bounds != self.label.bounds)
         };
         let mut lowered = numbers
             .filter(|(name, value)| *value > 1 || is_raised(name, *value))

@@ -11,7 +11,7 @@ use crate::families::entry::{Entry, find};
 use crate::reports::summaries::UsageError;
 
 /// The command that the arguments name.
-pub enum Named {
+pub enum FirstWord {
     Verb(Verb),
     Added(&'static dyn AddedCommand),
     /// The arguments ask for the program's help or version, or name an unknown command.
@@ -37,24 +37,24 @@ fn is_value(words: &[OsString], place: usize, parser: &Command) -> bool {
 }
 
 /// Removes the command from `words`. The default command is `check`.
-pub fn take_command(line: &CommandLine, words: &mut Vec<OsString>) -> Named {
+pub fn take_command(line: &CommandLine, words: &mut Vec<OsString>) -> FirstWord {
     if words.first().is_some_and(|word| word == "help") {
         words.remove(0);
         words.push("--help".into());
     }
     let Some(first) = words.first() else {
-        return Named::Verb(Verb::Check);
+        return FirstWord::Verb(Verb::Check);
     };
     let named = |word: &OsString| {
-        let added = line.added(word.to_str()?).map(Named::Added);
-        added.or_else(|| (Verb::ALL.into_iter().find(|it| word == it.name())).map(Named::Verb))
+        let added = line.added(word.to_str()?).map(FirstWord::Added);
+        added.or_else(|| (Verb::ALL.into_iter().find(|it| word == it.name())).map(FirstWord::Verb))
     };
     if ["-h", "--help", "-V", "--version"]
         .map(OsString::from)
         .contains(first)
         || !is_flag(first) && named(first).is_none()
     {
-        return Named::Program;
+        return FirstWord::Program;
     }
     for place in 0..words.len() {
         let parser = || syntax::of_verb(line, Verb::Check, line.only_model());
@@ -65,7 +65,7 @@ pub fn take_command(line: &CommandLine, words: &mut Vec<OsString>) -> Named {
             return command;
         }
     }
-    Named::Verb(Verb::Check)
+    FirstWord::Verb(Verb::Check)
 }
 
 /// Removes the model's name from `words`. A program with one model needs none.

@@ -5,11 +5,10 @@ use console::measure_text_width;
 use super::layout::{self, json, paragraph, print, shortened};
 use super::options::Options;
 use super::program::{CommandLine, Format};
-use super::subcommand::Verb;
 use crate::families::built::Purpose;
+use crate::families::checks::InstanceSummary;
 use crate::families::entry::Entry;
 use crate::families::sections::Sections;
-use crate::reports::summaries::InstanceSummary;
 
 /// The maximum width of the name column. A longer name overflows without affecting other rows.
 const NAME_WIDTH_MAX: usize = 26;
@@ -66,7 +65,7 @@ fn instances(heading: &str, all: &[InstanceSummary], verbose: Option<&dyn Entry>
         let bounds = built.map_or_else(|why| why.0, |built| built.label.bounds);
         paragraph(&format!("  {name}: {summary}\n    bounds: {bounds}"));
         if !listed.flags.is_empty() {
-            paragraph(&format!("    flags: {}", listed.flags));
+            paragraph(&format!("    flags: {}", listed.flags.words().join(" ")));
         }
     }
 }
@@ -91,7 +90,7 @@ fn model(line: &CommandLine, model: &dyn Entry, is_verbose: bool) {
                 "  {}: {}\n    `{} --mutant` shows that it violates: {}",
                 listed.mutant,
                 listed.summary,
-                Verb::of(model.purpose_of_mutant(listed.mutant)).name(),
+                model.purpose_of_mutant(&listed).command(),
                 presentation.title(listed.breaks)
             ));
         }

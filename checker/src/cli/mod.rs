@@ -53,7 +53,7 @@ mod verdict;
 mod violations;
 mod walks;
 
-use arguments::Named;
+use arguments::FirstWord;
 use invocation::Invocation;
 pub use layout::{Table, json, paragraph, print};
 pub use program::{AddedCommand, CommandLine, Format};
@@ -107,18 +107,18 @@ impl CommandLine {
         let program = PathBuf::from(arguments.next().unwrap_or_default());
         let mut words = Vec::from_iter(arguments);
         let outcome = match arguments::take_command(self, &mut words) {
-            Named::Verb(verb) => {
+            FirstWord::Verb(verb) => {
                 let entry = arguments::take_model(self, verb, &mut words)?;
                 dispatch(&Invocation::parse(self, verb, entry, words)?, &program)?
             }
-            Named::Added(added) => {
+            FirstWord::Added(added) => {
                 let parser = syntax::of_added(added).no_binary_name(true);
                 let usage = format!("{} {}", self.name, parser.get_name());
                 let matches = parser.bin_name(usage).try_get_matches_from(words)?;
                 let format = flags::value(&matches, "format").copied();
                 added.run(self.name, &matches, format.unwrap_or_default())?
             }
-            Named::Program => {
+            FirstWord::Program => {
                 let parser = syntax::program(self).no_binary_name(true);
                 let error = parser.try_get_matches_from(words).err();
                 return Err(error.expect("the words name no command").into());

@@ -7,7 +7,7 @@ use std::hint::black_box;
 use std::panic::{catch_unwind, set_hook, take_hook};
 use std::process::ExitCode;
 
-use super::arguments::{Named, take_command};
+use super::arguments::{FirstWord, take_command};
 use super::program::CommandLine;
 use super::subcommand::Verb;
 use crate::reports::report::Outcome;
@@ -50,7 +50,7 @@ impl CommandLine {
         let asks_for_help = words.iter().any(|word| word == "-h" || word == "--help");
         let only_prints = matches!(
             command,
-            Named::Program | Named::Verb(Verb::List | Verb::Draw | Verb::Completions)
+            FirstWord::Program | FirstWord::Verb(Verb::List | Verb::Draw | Verb::Completions)
         );
         !asks_for_help && !only_prints
     }

@@ -60,12 +60,12 @@ fn can_check(options: &Options, operator: &str) -> bool {
 }
 
 /// The properties of one size that a search can check.
-pub struct Checkable {
+pub struct PropertyNames {
     all: Vec<NameAndTitle>,
     assertions: Vec<&'static str>,
 }
 
-impl Checkable {
+impl PropertyNames {
     pub fn of(built: &Built, options: &Options) -> Self {
         let mut claims = built.check.exhibit(None).claims();
         claims.retain(|claim| can_check(options, claim.kind));
@@ -79,7 +79,7 @@ impl Checkable {
 
 /// For each size, the names of the properties that the options select.
 pub fn select(
-    sizes: &[Checkable],
+    sizes: &[PropertyNames],
     options: &Options,
 ) -> Result<Vec<Vec<&'static str>>, UsageError> {
     let all = sizes.iter().flat_map(|it| &it.all).copied().unique();
@@ -99,7 +99,7 @@ pub fn select(
             None => wanted.extend(matching(text, &all)?),
         }
     }
-    let selected = |size: &Checkable| {
+    let selected = |size: &PropertyNames| {
         let names = size.all.iter().map(|(name, _)| *name);
         Vec::from_iter(names.filter(|name| wanted.is_empty() || wanted.contains(name)))
     };

@@ -308,9 +308,6 @@ impl Printed<'_> {
         let (report, label) = (self.report, self.label);
         let mut assumptions = Vec::from_iter(report.disks);
         assumptions.extend(report.restrictions.iter().map(String::as_str));
-        if report.restrictions == label.assumptions {
-            assumptions.extend(label.presumed.as_deref());
-        }
         if label.environment.is_none() {
             assumptions.extend(report.timing);
         }

@@ -19,7 +19,9 @@ use super::report::{print_heading, print_stray_messages};
 use super::sample_flags::SampleFlags;
 use crate::explorer::{About, Opened, Site};
 use crate::families::built::{Built, Label, Purpose};
-use crate::families::entry::Entry;
+use crate::families::entry::{Entry, find_mutant};
+use crate::families::instances::Method;
+use crate::families::selection::Selection;
 use crate::reports::report::Outcome;
 use crate::reports::samples::{Distribution, SampleReport};
 use crate::reports::summaries::UsageError;
@@ -187,8 +189,20 @@ pub fn flags(invocation: &Invocation, entry: &dyn Entry) -> Result<SampleFlags, 
         matches.value_source("percent") == Some(ValueSource::CommandLine);
     let threads = u16::try_from(options::threads(flags.sampling.threads));
     flags.sampling.threads = threads.ok().and_then(NonZeroU16::new);
-    entry.prepare_sample(&invocation.selection, &mut flags.sampling, matches);
+    if let Some(Method::Sample(deadline)) = declared_method(entry, &invocation.selection) {
+        let is_given = |id: &str| matches.value_source(id) == Some(ValueSource::CommandLine);
+        deadline.apply_to(&mut flags.sampling, is_given);
+    }
     Ok(flags)
+}
+
+/// The method of the instance that the user has named, or else of the mutant's instance.
+fn declared_method(entry: &dyn Entry, selection: &Selection) -> Option<Method> {
+    match (&selection.instance, &selection.mutant) {
+        (Some(instance), _) => entry.method_of(instance),
+        (None, Some(mutant)) => entry.method_of(find_mutant(entry, mutant).ok()?.instance),
+        (None, None) => None,
+    }
 }
 
 /// The line of JSON for `report`.

@@ -14,15 +14,14 @@ use super::failure::failure;
 use super::program::CommandLine;
 use crate::families::built::{Built, Label, Purpose};
 use crate::families::check::AnyModel;
-use crate::families::checks::Checks;
-use crate::families::entry::Entry;
-use crate::families::instances::{
-    DEFAULT, Instance, instance, json, name_with_changes, parameter_flags, with_flags,
-};
+use crate::families::checks::{Checks, InstanceSummary};
+use crate::families::entry::{Entry, Searches, default_checks};
+use crate::families::instances::{DEFAULT, Instance, instance, json, name_with_changes};
+use crate::families::parameters::parameter_flags;
 use crate::families::selection::Selection;
 use crate::reports::presentation::Presentation;
 use crate::reports::report::Report;
-use crate::reports::summaries::{InstanceSummary, UsageError};
+use crate::reports::summaries::UsageError;
 use crate::search::{Engine, Search, Settings};
 
 const SUMMARY: &str = "check every reachable state";
@@ -141,14 +140,19 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Entry for Program<P> {
     }
 
     fn instances(&self) -> Vec<InstanceSummary> {
-        vec![self.instance().summary(self.name())]
+        let instance = self.instance().map(|it| json(&it));
+        InstanceSummary::all(self.name(), vec![instance], &Command::new(self.name()))
     }
 
     /// The report of the only instance needs no sentence.
     fn checks(&self) -> Result<Checks, UsageError> {
-        let mut checks = Checks::of_instances(&self.instances(), &self.presentation());
+        let mut checks = default_checks(self)?;
         checks.summary.lines.clear();
         Ok(checks)
+    }
+
+    fn searches(&self, selection: &Selection, _: bool) -> Result<Searches<Selection>, UsageError> {
+        Ok(Searches::only(selection.clone()))
     }
 
     /// The parameters shape only a search.
@@ -166,11 +170,15 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Entry for Program<P> {
         }
         let name = selection.instance.as_deref().unwrap_or(DEFAULT);
         let instance = instance(self.name(), name, vec![self.instance()])?;
-        let parameters = with_flags(self.parameters.clone(), &selection.flags)?;
+        let parameters = selection.flags.apply_to(self.parameters.clone())?;
         let mut label = Label {
             model: self.name(),
             selection: selection.clone(),
-            instance: name_with_changes(&instance, &parameters),
+            instance: name_with_changes(
+                instance.name,
+                &json(&instance.parameters),
+                &json(&parameters),
+            ),
             parameters: json(&parameters),
             ..Label::default()
         };

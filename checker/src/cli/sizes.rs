@@ -11,7 +11,7 @@ use super::layout::paragraph;
 use super::options::Options;
 use super::program::Format;
 use super::progress::print_between;
-use super::properties::{self, Checkable};
+use super::properties::{self, PropertyNames};
 use super::report::{Printed, print_heading, print_json};
 use super::search::{self, Searched};
 use super::{diagram, interrupt, pool};
@@ -50,7 +50,7 @@ pub fn with_properties(
     let mut checkable = Vec::new();
     for size in &planned {
         let built = size.entry.build(&size.selection, Purpose::Check)?;
-        checkable.push(Checkable::of(&built, options));
+        checkable.push(PropertyNames::of(&built, options));
     }
     for (size, names) in (planned.iter_mut()).zip(properties::select(&checkable, options)?) {
         size.properties = Some(names);
@@ -97,7 +97,7 @@ pub fn run(invocation: &Invocation) -> Result<Outcome, UsageError> {
     let options = &invocation.options;
     let (mut main, mut smaller) = (Vec::new(), Vec::new());
     for (entry, selection) in selections(invocation)? {
-        let sizes = entry.sizes(&selection, options.has_own_engine())?;
+        let sizes = entry.searches(&selection, options.has_own_engine())?;
         main.extend(sizes.main.into_iter().map(|size| (entry, size)));
         smaller.extend(sizes.smaller.into_iter().map(|size| (entry, size)));
     }

@@ -30,16 +30,6 @@ impl Verb {
         Self::Completions,
     ];
 
-    /// The main command with this purpose.
-    pub fn of(purpose: Purpose) -> Self {
-        match purpose {
-            Purpose::Check => Self::Check,
-            Purpose::Simulate => Self::Simulate,
-            Purpose::Sample => Self::Sample,
-            Purpose::Explore => Self::Explore,
-        }
-    }
-
     /// `None` if the command takes none of a model's flags.
     pub fn purpose(self) -> Option<Purpose> {
         match self {

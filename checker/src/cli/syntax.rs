@@ -100,7 +100,7 @@ fn is_pointless(line: &CommandLine, verb: Verb, entry: Option<&dyn Entry>, flag:
     match (flag.get_long(), entry) {
         (Some("except"), _) => entry.is_some() || line.only_model().is_some(),
         (Some("mutant"), None) => verb != Verb::Mutants,
-        (Some("mutant"), Some(entry)) => !entry.has_mutants(),
+        (Some("mutant"), Some(entry)) => entry.mutants().is_empty(),
         (Some("liveness"), None) => true,
         _ => false,
     }
@@ -191,7 +191,7 @@ fn shell() -> Arg {
 
 /// The examples of `entry`, or else of the first model, as arguments of the program.
 fn examples_of(line: &CommandLine, verb: Verb, entry: Option<&dyn Entry>) -> Vec<Example> {
-    let purpose = verb.purpose().filter(|it| Verb::of(*it) == verb);
+    let purpose = verb.purpose().filter(|it| it.command() == verb.name());
     let Some((entry, purpose)) = entry.or(line.models.first().copied()).zip(purpose) else {
         return Vec::new();
     };

@@ -13,7 +13,7 @@ use crate::families::family::Family;
 use crate::families::instances::{DEFAULT, Instance};
 use crate::families::request::Request;
 use crate::properties::{Claimed, Condition, Property};
-use crate::reports::model_view::Exhibit;
+use crate::reports::model_view::ModelView;
 use crate::reports::report::Report;
 use crate::reports::summaries::MutantSummary;
 use crate::search::{FingerprintBits, Settings};
@@ -57,7 +57,7 @@ impl AnyModel for Recorder {
         plain().run(request)
     }
 
-    fn exhibit(&self, mutant: Option<&MutantSummary>) -> Exhibit {
+    fn exhibit(&self, mutant: Option<&MutantSummary>) -> ModelView {
         plain().exhibit(mutant)
     }
 }

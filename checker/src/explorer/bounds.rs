@@ -17,7 +17,7 @@ use crate::families::entry::Entry;
 use crate::families::selection::Selection;
 use crate::properties::validate::steps;
 use crate::reports::address::{NoSuchRun, RunNumbers};
-use crate::reports::model_view::Exhibit;
+use crate::reports::model_view::ModelView;
 use crate::reports::shown::{ActionKind, Intervention, Panel, ShownAction};
 use crate::search::erased::ErasedState;
 
@@ -25,7 +25,7 @@ use crate::search::erased::ErasedState;
 pub struct Relaxed {
     changes: Vec<Change>,
     query: String,
-    exhibit: Exhibit,
+    exhibit: ModelView,
 }
 
 #[derive(Clone, Serialize)]
@@ -113,7 +113,7 @@ pub fn relaxations(entry: &dyn Entry, selection: &Selection) -> Vec<Relaxed> {
     all.sorted_by_key(|it| it.changes.len()).collect()
 }
 
-impl Exhibit {
+impl ModelView {
     /// Finds the model's bounds, such as `--crashes 1`, that disable actions in the last state of a
     /// run. Each disabled action is listed under only one bound.
     pub(super) fn bounds(

@@ -2,9 +2,9 @@
 
 use serde_json::{Value, json};
 
+use crate::families::checks::InstanceSummary;
 use crate::families::entry::Entry;
 use crate::families::sections::Sections;
-use crate::reports::summaries::InstanceSummary;
 
 /// Builds the entry for `model` in the response of `/api/models`.
 pub fn listed(model: &dyn Entry) -> Value {

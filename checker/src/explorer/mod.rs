@@ -29,7 +29,7 @@ mod trail;
 pub use crate::reports::address::{DEFAULT_ADDRESS, NoSuchRun, RunNumbers, address_of_run};
 pub use crate::reports::claims::{Here, Kept, Standing};
 pub use crate::reports::model_view::{
-    Exhibit, Found, FoundVerdict, Notes, Qualifications, ShownClaim,
+    Found, FoundVerdict, ModelView, Notes, Qualifications, ShownClaim,
 };
 pub use crate::reports::open_model::Opened;
 pub use crate::reports::run_view::{Next, ShownRun, ShownState, Violation};

@@ -8,7 +8,7 @@ use itertools::Itertools;
 use serde::Serialize;
 
 use crate::properties::Condition;
-use crate::reports::model_view::Exhibit;
+use crate::reports::model_view::ModelView;
 use crate::reports::shown::{ActionKind, Intervention};
 use crate::search::erased::{ErasedAction, ErasedState};
 
@@ -50,7 +50,7 @@ pub struct Played {
 }
 
 pub struct Scheduler<'a> {
-    pub exhibit: &'a Exhibit,
+    pub exhibit: &'a ModelView,
     pub injects_faults: bool,
     pub random: Rng,
 }

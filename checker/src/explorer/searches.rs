@@ -9,16 +9,16 @@ use std::time::{Duration, Instant};
 use serde::Serialize;
 
 use crate::properties::Progress;
-use crate::reports::model_view::{Exhibit, Found, FoundVerdict, Qualifications, Watched};
+use crate::reports::model_view::{Found, FoundVerdict, ModelView, Qualifications, Watched};
 use crate::search::Settings;
 use crate::search::distinct::lock;
 use crate::search::panics::panic_message;
 
 /// The Explorer's background searches of one model.
-pub struct Searches {
-    pub exhibit: Arc<Exhibit>,
+pub struct BackgroundSearches {
+    pub exhibit: Arc<ModelView>,
     /// The most recently started search.
-    search: Mutex<Option<Arc<Search>>>,
+    search: Mutex<Option<Arc<BackgroundSearch>>>,
     known: Mutex<Known>,
     worst_cases: Mutex<BTreeMap<&'static str, Duration>>,
 }
@@ -57,7 +57,7 @@ impl Known {
 }
 
 #[derive(Default)]
-pub struct Search {
+pub struct BackgroundSearch {
     claim: Option<usize>,
     interrupt: AtomicBool,
     progress: Mutex<Progress>,
@@ -88,14 +88,14 @@ pub struct SearchView {
     pub worst_cases: BTreeMap<&'static str, Duration>,
 }
 
-impl Search {
+impl BackgroundSearch {
     pub fn stop(&self) {
         self.interrupt.store(true, Ordering::Relaxed);
     }
 }
 
-impl Searches {
-    pub fn of(exhibit: &Exhibit) -> Arc<Self> {
+impl BackgroundSearches {
+    pub fn of(exhibit: &ModelView) -> Arc<Self> {
         let count = exhibit.claims().len();
         let known = Known {
             verdicts: vec![None; count],
@@ -116,10 +116,10 @@ impl Searches {
         self: &Arc<Self>,
         claim: Option<usize>,
         limits: &Settings<'static>,
-    ) -> Arc<Search> {
-        let search = Arc::new(Search {
+    ) -> Arc<BackgroundSearch> {
+        let search = Arc::new(BackgroundSearch {
             claim,
-            ..Search::default()
+            ..BackgroundSearch::default()
         });
         *lock(&self.search) = Some(Arc::clone(&search));
         let (searches, running) = (Arc::clone(self), Arc::clone(&search));
@@ -130,7 +130,7 @@ impl Searches {
 
     /// A search of all properties first stops at a violation, as `check` does. It thus shows the
     /// same counterexample as early. A second pass then decides the other properties.
-    fn search(&self, search: &Search, mut limits: Settings<'static>) {
+    fn search(&self, search: &BackgroundSearch, mut limits: Settings<'static>) {
         limits.started = Some(Instant::now());
         let mut found = self.pass(search, &limits, search.claim.is_none());
         if search.claim.is_none() && found.as_ref().is_ok_and(|it| self.has_failed_early(it)) {
@@ -150,7 +150,7 @@ impl Searches {
     /// Returns the result of one search, or the message of its panic.
     fn pass(
         &self,
-        search: &Search,
+        search: &BackgroundSearch,
         limits: &Settings<'static>,
         fails_fast: bool,
     ) -> Result<Found, String> {

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::bounds::{Bound, Relaxed, relaxations};
 use super::parameters::parameters;
-use super::searches::Searches;
+use super::searches::BackgroundSearches;
 use super::state_graph::{STEPS_BEFORE, StateGraph};
 use super::trail::Trail;
 use crate::families::entry::Entry;
@@ -20,7 +20,7 @@ pub struct Exhibition {
     pub opened: Opened,
     /// Where the model came from. `None` if a program passed it to the server directly.
     pub origin: Option<(&'static dyn Entry, Selection)>,
-    pub searches: Arc<Searches>,
+    pub searches: Arc<BackgroundSearches>,
     relaxations: OnceLock<Vec<Relaxed>>,
     /// The cached graph of all reachable states, or `None` if the instance is too large.
     whole_graph: OnceLock<Option<StateGraph>>,
@@ -30,7 +30,7 @@ pub struct Exhibition {
 impl Exhibition {
     pub fn new(opened: Opened, origin: Option<(&'static dyn Entry, Selection)>) -> Arc<Self> {
         Arc::new(Self {
-            searches: Searches::of(&opened.exhibit),
+            searches: BackgroundSearches::of(&opened.exhibit),
             opened,
             origin,
             relaxations: OnceLock::new(),

@@ -51,7 +51,7 @@ use super::hosts::Hosts;
 use super::http::{self, Request, Response};
 use super::listing::{card, listed};
 use super::scheduler::Scheduler;
-use super::searches::Search;
+use super::searches::BackgroundSearch;
 use super::served_model::Exhibition;
 use super::stateright_page::{Plain, Verdicts, files};
 use crate::families::entry::{Entry, find};
@@ -108,7 +108,7 @@ pub struct Server {
     /// Caches each model's JSON entry in the response of `/api/models`.
     listed: Vec<OnceLock<String>>,
     /// The latest search. Only one search runs at a time.
-    search: Mutex<Option<Arc<Search>>>,
+    search: Mutex<Option<Arc<BackgroundSearch>>>,
     front: Front,
     limits: Settings<'static>,
     hosts: Hosts,

@@ -11,7 +11,7 @@ use stateright::Model;
 use crate::properties::validate::steps;
 use crate::properties::{Condition, Run};
 use crate::reports::address::RunNumbers;
-use crate::reports::model_view::Exhibit;
+use crate::reports::model_view::ModelView;
 use crate::reports::shown::{ActionKind, Panel};
 use crate::search::erased::{ErasedModel, ErasedState};
 
@@ -71,7 +71,7 @@ struct Edge {
 
 impl StateGraph {
     /// The graph of all reachable states. `None` if it is too large.
-    pub fn whole(exhibit: &Exhibit) -> Option<Self> {
+    pub fn whole(exhibit: &ModelView) -> Option<Self> {
         let mut graph = Self {
             is_complete: true,
             nodes_max: WHOLE_MAX,
@@ -95,7 +95,7 @@ impl StateGraph {
     /// Builds a graph of a run's last few steps and of the states that can follow soon after. `end`
     /// holds those last steps. `numbers` encodes the whole run, so that each node can record a run
     /// that reaches it.
-    pub fn around(exhibit: &Exhibit, end: &Run<ErasedModel>, numbers: &RunNumbers) -> Self {
+    pub fn around(exhibit: &ModelView, end: &Run<ErasedModel>, numbers: &RunNumbers) -> Self {
         let mut graph = Self {
             nodes_max: NEARBY_MAX,
             ..Self::default()
@@ -129,7 +129,7 @@ impl StateGraph {
     }
 
     /// Adds the outgoing transitions of node `from` until the graph is full. Faults are added last.
-    fn expand(&mut self, exhibit: &Exhibit, from: usize) {
+    fn expand(&mut self, exhibit: &ModelView, from: usize) {
         let (state, run) = (self.nodes[from].state.clone(), self.nodes[from].run.clone());
         let successors = exhibit.successors(&state).enumerate();
         let successors = successors
@@ -147,7 +147,7 @@ impl StateGraph {
     }
 
     /// Finds or adds a state's node. `None` if the graph is full.
-    fn node(&mut self, exhibit: &Exhibit, state: ErasedState, run: String) -> Option<usize> {
+    fn node(&mut self, exhibit: &ModelView, state: ErasedState, run: String) -> Option<usize> {
         let known = self.node_of(&state);
         if known.is_some() || self.nodes.len() == self.nodes_max {
             return known;

@@ -3,7 +3,7 @@
 use crate::families::entry::Entry;
 use crate::reports::address::RunNumbers;
 use crate::reports::summaries::UsageError;
-use crate::reports::tours::{Stop, Tour};
+use crate::reports::tours::{Tour, TourStop};
 
 impl Tour {
     /// Replays the tour on the model of `entry`. Returns each state that has commentary, in order.
@@ -11,7 +11,7 @@ impl Tour {
     /// # Errors
     ///
     /// If the model has no such run.
-    pub fn stops(&self, entry: &dyn Entry) -> Result<Vec<Stop>, UsageError> {
+    pub fn stops(&self, entry: &dyn Entry) -> Result<Vec<TourStop>, UsageError> {
         let mut stops = Vec::new();
         for run in &self.runs {
             let mut selection = entry.selection();
@@ -27,7 +27,7 @@ impl Tour {
                 ..numbers
             };
             let subject = format!("{}&tour={}", selection.query(), self.name);
-            stops.extend(run.texts.iter().map(|(at, text)| Stop {
+            stops.extend(run.texts.iter().map(|(at, text)| TourStop {
                 subject: subject.clone(),
                 run: numbers.to_string(),
                 at: *at,

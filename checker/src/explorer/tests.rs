@@ -147,7 +147,7 @@ fn the_graph_follows_a_step_that_changes_nothing() {
         properties: claims().into(),
         fairness: Vec::new(),
     };
-    let exhibit = Exhibit::new(claimed, crate::reports::shown::AsTree);
+    let exhibit = ModelView::new(claimed, crate::reports::shown::AsTree);
     let numbers = "1/0/1000000".parse().unwrap();
     let run = trail::Trail::default()
         .follow(&exhibit, &numbers, 0)

@@ -8,7 +8,7 @@ use std::sync::Mutex;
 
 use crate::properties::Run;
 use crate::reports::address::{NoSuchRun, RunNumbers, decode_step};
-use crate::reports::model_view::Exhibit;
+use crate::reports::model_view::ModelView;
 use crate::search::distinct::lock;
 use crate::search::erased::ErasedModel;
 
@@ -22,7 +22,7 @@ impl Trail {
     /// `numbers.cycle`.
     pub fn follow(
         &self,
-        exhibit: &Exhibit,
+        exhibit: &ModelView,
         numbers: &RunNumbers,
         from: usize,
     ) -> Result<Run<ErasedModel>, NoSuchRun> {

@@ -28,6 +28,18 @@ pub enum Purpose {
     Explore,
 }
 
+impl Purpose {
+    /// The name of the main command with this purpose.
+    pub(crate) fn command(self) -> &'static str {
+        match self {
+            Self::Check => "check",
+            Self::Simulate => "simulate",
+            Self::Sample => "sample",
+            Self::Explore => "explore",
+        }
+    }
+}
+
 /// The model that a [`Selection`] denotes.
 #[expect(missing_debug_implementations, reason = "`AnyModel` lacks it")]
 pub struct Built {
@@ -39,6 +51,7 @@ pub struct Built {
 
 /// Describes one size of a model.
 #[derive(Clone, Debug, Default)]
+#[non_exhaustive]
 pub struct Label {
     /// The model's name.
     pub model: &'static str,
@@ -60,8 +73,6 @@ pub struct Label {
     pub notation: Vec<&'static str>,
     /// The assumptions that the checker cannot see, because the actors enforce them.
     pub assumptions: Vec<String>,
-    /// An assumption that the search lists itself, unless it stops early.
-    pub presumed: Option<String>,
     /// The paragraph about the network, the faults and the timers, with which a report ends.
     pub environment: Option<&'static str>,
     /// The safety properties that a report only counts.

@@ -2,7 +2,7 @@
 
 use super::request::{Request, run_model};
 use crate::properties::{Checkable, Claimed, refuse_shared_names};
-use crate::reports::model_view::Exhibit;
+use crate::reports::model_view::ModelView;
 use crate::reports::report::{MutantReport, Report, RunReport};
 use crate::reports::samples::{SampleReport, Sampling};
 use crate::reports::shown::{AsTree, Shows};
@@ -45,7 +45,7 @@ pub trait AnyModel {
     /// Prepares the model for the Explorer. For a mutant, the result includes the property that the
     /// mutant must violate.
     #[doc(hidden)]
-    fn exhibit(&self, mutant: Option<&MutantSummary>) -> Exhibit;
+    fn exhibit(&self, mutant: Option<&MutantSummary>) -> ModelView;
 }
 
 /// Makes a search check only the property that `mutant` must violate, which `target` names. The
@@ -92,7 +92,7 @@ impl<M: Checkable, F: Fn() -> Claimed<M>, S: Shows<M> + Copy> AnyModel for Build
         run_model(request, (self.build)(), RunReport::of)
     }
 
-    fn exhibit(&self, _: Option<&MutantSummary>) -> Exhibit {
-        Exhibit::new((self.build)(), self.shows)
+    fn exhibit(&self, _: Option<&MutantSummary>) -> ModelView {
+        ModelView::new((self.build)(), self.shows)
     }
 }

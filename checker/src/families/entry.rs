@@ -3,13 +3,13 @@
 use clap::{ArgMatches, Command};
 
 use super::built::{Built, Purpose};
-use super::checks::Checks;
+use super::checks::{Checks, InstanceSummary};
+use super::instances::{DEFAULT, Method};
 use super::selection::{Flags, Selection};
 use crate::reports::open_model::Opened;
 use crate::reports::presentation::Presentation;
 use crate::reports::report::{AddedTable, MutantReport, Report};
-use crate::reports::samples::Sampling;
-use crate::reports::summaries::{InstanceSummary, MutantSummary, UsageError};
+use crate::reports::summaries::{MutantSummary, UsageError};
 use crate::reports::tours::Tour;
 use crate::search::Settings;
 
@@ -21,12 +21,30 @@ pub type Example = (String, &'static str);
 pub const SEARCH_HEADING: &str = "Search";
 
 /// The searches with which `check` covers a selection.
-#[derive(Clone, Debug, Default)]
-pub struct Sizes {
+#[derive(Clone, Debug)]
+pub struct Searches<T> {
     /// The selected sizes.
-    pub main: Vec<Selection>,
+    pub main: Vec<T>,
     /// The sizes that lose writes, if the main ones are too large for that.
-    pub smaller: Vec<Selection>,
+    pub smaller: Vec<T>,
+}
+
+impl<T> Searches<T> {
+    /// A single search.
+    pub fn only(main: T) -> Self {
+        Self {
+            main: vec![main],
+            smaller: Vec::new(),
+        }
+    }
+
+    /// Converts each search.
+    pub fn map<U>(self, convert: impl Fn(T) -> U) -> Searches<U> {
+        Searches {
+            main: self.main.into_iter().map(&convert).collect(),
+            smaller: self.smaller.into_iter().map(&convert).collect(),
+        }
+    }
 }
 
 /// A model of the command line. Implement [`Family`](crate::entry::Family) to get one.
@@ -140,46 +158,33 @@ pub trait Entry: Sync {
     ///
     /// If a user has listed invalid checks.
     #[doc(hidden)]
-    fn checks(&self) -> Result<Checks, UsageError> {
-        let mut checks = Checks::of_instances(&self.instances(), &self.presentation());
-        checks.summary.size = format!(": {}", self.summary());
-        Ok(checks)
-    }
+    fn checks(&self) -> Result<Checks, UsageError>;
 
-    /// The searches of `check` with flags. Without a size, these are the default instances. Only
+    /// The searches of `check` with flags. Without a size, these cover the default instances. Only
     /// Quorate's own engine can lose writes.
     ///
     /// # Errors
     ///
     /// See [`Self::build`].
     #[doc(hidden)]
-    fn sizes(&self, selection: &Selection, _has_own_engine: bool) -> Result<Sizes, UsageError> {
-        let mut sizes = Sizes::default();
-        if selection.is_specific() {
-            sizes.main.push(selection.clone());
-            return Ok(sizes);
-        }
-        for listed in self.instances().iter().filter(|it| it.by_default) {
-            sizes.main.push(selection.in_instance(listed.instance));
-        }
-        Ok(sizes)
-    }
+    fn searches(
+        &self,
+        selection: &Selection,
+        has_own_engine: bool,
+    ) -> Result<Searches<Selection>, UsageError>;
 
-    /// Whether the model has a mutant. An implementation may know that without listing them.
+    /// The method of the instance with this name, if it has one.
     #[doc(hidden)]
-    fn has_mutants(&self) -> bool {
-        !self.mutants().is_empty()
+    fn method_of(&self, _instance: &str) -> Option<Method> {
+        None
     }
 
     /// The command that finds a mutant.
     #[doc(hidden)]
-    fn purpose_of_mutant(&self, _name: &str) -> Purpose {
-        Purpose::Check
+    fn purpose_of_mutant(&self, mutant: &MutantSummary) -> Purpose {
+        let method = self.method_of(mutant.instance);
+        method.map_or(Purpose::Check, Method::purpose)
     }
-
-    /// Gives `_settings` the defaults of the selected mutant. `_matches` are those of `sample`.
-    #[doc(hidden)]
-    fn prepare_sample(&self, _: &Selection, _settings: &mut Sampling, _matches: &ArgMatches) {}
 
     /// The examples with which the help of a command ends.
     #[doc(hidden)]
@@ -204,6 +209,48 @@ pub trait Entry: Sync {
     fn tabulates_refuted(&self) -> bool {
         false
     }
+}
+
+/// The checks that a model's instances declare.
+pub(crate) fn default_checks(entry: &dyn Entry) -> Result<Checks, UsageError> {
+    let instances = entry.instances();
+    let presentation = entry.presentation();
+    let mut checks = Checks::of_instances(entry.name(), entry.summary(), &instances, &presentation);
+    let named = instances.iter().find(|it| it.instance == DEFAULT);
+    if let Some(reported) = named.or(instances.iter().find(|it| it.by_default)) {
+        let selection = entry.selection().in_instance(reported.instance);
+        let model = presentation.alias.unwrap_or(entry.name());
+        checks.report(model, reported, &entry.searches(&selection, true)?);
+    }
+    Ok(checks)
+}
+
+/// The searches of the instance called [`DEFAULT`], and of each default instance whose method the
+/// user can choose.
+pub(crate) fn default_searches(
+    entry: &dyn Entry,
+    selection: &Selection,
+    has_own_engine: bool,
+) -> Result<Searches<Selection>, UsageError> {
+    let mut all = Searches {
+        main: Vec::new(),
+        smaller: Vec::new(),
+    };
+    for listed in entry.instances() {
+        if listed.instance == DEFAULT || listed.by_default && listed.declared.method.is_none() {
+            let searches =
+                entry.searches(&selection.in_instance(listed.instance), has_own_engine)?;
+            all.main.extend(searches.main);
+            all.smaller.extend(searches.smaller);
+        }
+    }
+    // The commands that a report prints need not name the instance to which flags apply anyway.
+    for searched in all.main.iter_mut().chain(&mut all.smaller) {
+        if !searched.flags.is_empty() {
+            searched.instance.take_if(|name| name == DEFAULT);
+        }
+    }
+    Ok(all)
 }
 
 fn check_planted(

@@ -1,30 +1,26 @@
 //! Defines `Family`, a set of models that differ only in parameters such as the number of servers.
 
 use clap::{Args, Command};
-use itertools::Itertools;
 use serde::Serialize;
-use serde_json::Value;
 
-use super::built::{Built, Label, Purpose};
+use super::built::{Label, Purpose};
 use super::check::AnyModel;
-use super::entry::{Entry, find_mutant};
-use super::instances::{
-    DEFAULT, Instance, instance, json, name_with_changes, parameter_flags, with_flags,
-};
-use super::request::Request;
-use super::selection::{Flags, Selection};
-use crate::reports::model_view::Exhibit;
+use super::entry::{Example, Searches};
+use super::instances::Instance;
+use super::parameters::parameter_flags;
+use super::selection::Selection;
 use crate::reports::presentation::Presentation;
 use crate::reports::report::{AddedTable, Report};
-use crate::reports::samples::{SampleReport, Sampling};
-use crate::reports::summaries::{InstanceSummary, MutantSummary, UsageError};
-use crate::reports::tours::{Tour, read_tours};
-use crate::search::{Search, Settings};
+use crate::reports::summaries::{MutantSummary, UsageError};
+use crate::search::Settings;
 
-/// A family of models that differ in their parameters. Every `Family` implements [`Entry`].
+/// A family of models that differ in their parameters. Every `Family` implements
+/// [`Entry`](super::entry::Entry).
+///
+/// Only the parameters, the name, the summary, the instances and the model are required.
 pub trait Family: Sync {
-    /// The parameters. Each field must be a flag (`#[arg(long)]`), and a `bool` also needs
-    /// `action = ArgAction::Set`.
+    /// The parameters. Each field must be a flag (`#[arg(long)]`), and must be serialised under its
+    /// own name. With `action = ArgAction::Set`, a flag can also turn an instance's `bool` off.
     type Parameters: Args + Clone + Serialize;
 
     /// The family's name on the command line.
@@ -80,7 +76,7 @@ pub trait Family: Sync {
         unreachable!("{} lists no mutant {mutant}", Self::NAME)
     }
 
-    /// Guided tours through runs of the model, in the format of [`read_tours`].
+    /// Guided tours through runs of the model, in the format of [`read_tours`](crate::tours::read_tours).
     const TOURS: &'static str = "";
 
     /// Additional tables for the report, such as the cost of a decision or a comparison with other
@@ -99,156 +95,41 @@ pub trait Family: Sync {
     fn presentation() -> Presentation {
         Presentation::default()
     }
-}
 
-/// A selection of one family, whose parameters are not validated yet.
-struct Chosen<P> {
-    instance: Instance<P>,
-    parameters: P,
-    mutant: Option<MutantSummary>,
-}
+    /// Adds to `label` what a report must say about these valid parameters, such as their bounds in
+    /// words.
+    fn describe(_parameters: &Self::Parameters, _purpose: Purpose, _label: &mut Label) {}
 
-fn choose<F: Family>(
-    family: &F,
-    selection: &Selection,
-) -> Result<Chosen<F::Parameters>, UsageError> {
-    let mutant = selection.mutant.as_ref();
-    let mutant = mutant.map(|name| find_mutant(family, name)).transpose()?;
-    let own = mutant.as_ref().map_or(DEFAULT, |it| it.instance);
-    let name = selection.instance.as_deref().unwrap_or(own);
-    let instance = instance(F::NAME, name, F::instances())?;
-    Ok(Chosen {
-        parameters: with_flags(instance.parameters.clone(), &selection.flags)?,
-        instance,
-        mutant,
-    })
-}
-
-/// Turns `why`, the model's reason for rejecting its parameters, into a usage error.
-///
-/// `why` may mention flags that the user never passed. Their values come from `instance`, so the
-/// error shows those values too.
-fn conflict(instance: &str, parameters: &Value, given: &Flags, why: String) -> UsageError {
-    let words = why.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
-    let mut inherited = Vec::new();
-    for flag in words.filter(|word| word.starts_with("--")).unique() {
-        match parameters.get(flag[2..].replace('-', "_")) {
-            _ if given.has(flag) => {}
-            Some(Value::String(text)) => inherited.push(format!("{flag} {text}")),
-            Some(Value::Array(_)) => inherited.push(format!("its own {flag}")),
-            Some(value) => inherited.push(format!("{flag} {value}")),
-            None => {}
-        }
-    }
-    if inherited.is_empty() || given.is_empty() {
-        return UsageError(why);
-    }
-    let inherited = inherited.join(", ");
-    UsageError(format!(
-        "these flags do not fit the instance '{instance}', which has {inherited}:\n{why}"
-    ))
-}
-
-/// A model with the search that its instance declares.
-struct Searched {
-    model: Box<dyn AnyModel>,
-    declared: Option<Search>,
-    /// Whether a flag has changed the instance's parameters.
-    is_changed: bool,
-}
-
-impl AnyModel for Searched {
-    /// If neither the user nor the instance has chosen a search, an unchanged instance gets
-    /// `Search::Full`, which reproduces the state count that is recorded for it.
-    fn run(&self, request: &Request<'_>) -> Report {
-        let mut request = request.clone();
-        request.settings.search = match (request.settings.search, self.declared) {
-            (Search::Declared | Search::Automatic, Some(declared)) => declared,
-            (Search::Automatic, None) if self.is_changed => Search::Subsumption,
-            (Search::Declared | Search::Automatic, None) => Search::Full,
-            (wanted, _) => wanted,
-        };
-        self.model.run(&request)
+    /// Adds the flags that a command with this purpose takes. By default, each takes all.
+    fn offered_flags(_purpose: Purpose, command: Command) -> Command {
+        parameter_flags::<Self::Parameters>(command)
     }
 
-    fn sampled(&self, settings: &Sampling) -> Result<SampleReport, UsageError> {
-        self.model.sampled(settings)
+    /// Applies the user's flags to the parameters of the selected instance. Override this if a flag
+    /// has a further effect, or if the parameters depend on the mutant or on the command.
+    ///
+    /// # Errors
+    ///
+    /// If a flag is invalid, or does not go with another.
+    fn select(
+        instance: Self::Parameters,
+        selection: &Selection,
+        _purpose: Purpose,
+    ) -> Result<Self::Parameters, UsageError> {
+        selection.flags.apply_to(instance)
     }
 
-    fn exhibit(&self, mutant: Option<&MutantSummary>) -> Exhibit {
-        self.model.exhibit(mutant)
-    }
-}
-
-impl<F: Family> Entry for F {
-    fn name(&self) -> &'static str {
-        F::NAME
-    }
-
-    fn summary(&self) -> &'static str {
-        F::SUMMARY
+    /// The searches with which `check` covers these valid parameters. By default, there is one.
+    /// `_has_own_engine` is false if Stateright searches, which cannot lose writes.
+    fn searches(
+        parameters: &Self::Parameters,
+        _has_own_engine: bool,
+    ) -> Searches<Self::Parameters> {
+        Searches::only(parameters.clone())
     }
 
-    fn presentation(&self) -> Presentation {
-        F::presentation()
-    }
-
-    fn instances(&self) -> Vec<InstanceSummary> {
-        let instances = F::instances();
-        instances.iter().map(|it| it.summary(F::NAME)).collect()
-    }
-
-    fn mutants(&self) -> Vec<MutantSummary> {
-        F::mutants()
-    }
-
-    fn tours(&self) -> Vec<Tour> {
-        read_tours(F::TOURS)
-    }
-
-    fn flags(&self, _: Purpose, command: Command) -> Command {
-        parameter_flags::<F::Parameters>(command)
-    }
-
-    fn build(&self, selection: &Selection, _: Purpose) -> Result<Built, UsageError> {
-        let chosen = choose(self, selection)?;
-        let (instance, parameters) = (&chosen.instance, json(&chosen.parameters));
-        F::validate(&chosen.parameters)
-            .map_err(|why| conflict(instance.name, &parameters, &selection.flags, why))?;
-        let model = match &chosen.mutant {
-            None => F::model(&chosen.parameters),
-            Some(mutant) => F::mutant(&chosen.parameters, mutant.mutant)?,
-        };
-        let is_changed = parameters != json(&instance.parameters);
-        let label = Label {
-            model: F::NAME,
-            selection: selection.clone(),
-            instance: name_with_changes(instance, &chosen.parameters),
-            summary: if is_changed { "" } else { instance.summary },
-            bounds: (F::presentation().bounds)(&parameters),
-            parameters,
-            presentation: F::presentation(),
-            mutant: chosen.mutant,
-            ..Label::default()
-        };
-        let check = Box::new(Searched {
-            model,
-            declared: instance.search,
-            is_changed,
-        });
-        Ok(Built { check, label })
-    }
-
-    fn liveness_assumptions(&self, selection: &Selection) -> Vec<String> {
-        let chosen = choose(self, selection);
-        chosen.map_or(Vec::new(), |it| F::liveness_assumptions(&it.parameters))
-    }
-
-    fn tables(&self, checked: &[Report], settings: &Settings<'_>) -> Vec<AddedTable> {
-        F::tables(checked, settings)
-    }
-
-    fn tabulates_refuted(&self) -> bool {
-        F::TABULATES_REFUTED
+    /// The examples with which the help of a command ends.
+    fn examples(_purpose: Purpose) -> Vec<Example> {
+        Vec::new()
     }
 }

@@ -40,14 +40,14 @@ impl<'a> Request<'a> {
 
 /// The result of a search or of random walks, paired with the number of walks (`None` for a
 /// search).
-pub type Searched<M> = (Exploration<M>, Option<u64>);
+pub type Explored<M> = (Exploration<M>, Option<u64>);
 
 /// Performs a check. `search` visits the model's states, and `describe` formats a run.
 pub fn run<'a, M: Model<State: PartialEq, Action: Clone + Debug + PartialEq>>(
     request: &Request<'a>,
     parts: Parts<'_, M>,
     describe: impl Fn(&M, &Run<M>) -> RunReport,
-    search: impl FnOnce(&Settings<'a>) -> Searched<M>,
+    search: impl FnOnce(&Settings<'a>) -> Explored<M>,
 ) -> Report {
     let (settings, mut reason) = (&request.settings, None);
     let (mut exploration, walks_taken) = search(settings);
@@ -98,7 +98,7 @@ pub fn search_by_stateright<M: Checkable>(
     shared: &Arc<M>,
     properties: &[Property<M>],
     settings: &Settings<'_>,
-) -> Searched<M> {
+) -> Explored<M> {
     // Only a `ModelCheck` knows the actors, which the reductions need.
     if settings.engine == Engine::Stateright {
         return (Exploration::refused(properties), None);
@@ -113,7 +113,7 @@ pub fn walk_or<M>(
     (model, properties, _): Parts<'_, M>,
     settings: &Settings<'_>,
     search: impl FnOnce() -> Exploration<M>,
-) -> Searched<M>
+) -> Explored<M>
 where
     M: Model + Sync,
     M::State: Clone + Hash + PartialEq + Send + Sync,

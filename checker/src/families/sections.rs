@@ -1,7 +1,7 @@
 //! Groups a model's instances into sections for display.
 
+use super::checks::InstanceSummary;
 use super::entry::Entry;
-use crate::reports::summaries::InstanceSummary;
 
 /// A model's instances, grouped by importance. Each instance is in exactly one section.
 pub struct Sections {

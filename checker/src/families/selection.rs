@@ -7,6 +7,7 @@ use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command};
 use itertools::Itertools;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+use serde::{Serialize, Serializer};
 
 use crate::reports::summaries::UsageError;
 
@@ -85,6 +86,11 @@ impl Flags {
         Self(flags)
     }
 
+    /// `name` includes the dashes.
+    pub(super) fn push(&mut self, name: String, values: Vec<String>) {
+        self.0.push(Flag { name, values });
+    }
+
     /// Whether the list has no flag.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
@@ -155,6 +161,12 @@ impl Flags {
     pub fn parse(&self, parser: &mut Command) -> Result<ArgMatches, UsageError> {
         let words = std::iter::once(String::new()).chain(self.joined());
         Ok(parser.try_get_matches_from_mut(words)?)
+    }
+}
+
+impl Serialize for Flags {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(&self.words().join(" "))
     }
 }
 

@@ -94,14 +94,14 @@ pub struct FoundVerdict {
 }
 
 /// A type-erased model with its properties, as the Explorer uses it.
-pub struct Exhibit {
+pub struct ModelView {
     pub(crate) claimed: Claimed<ErasedModel>,
     pub(crate) typed: Arc<dyn Typed>,
     pub(crate) presentation: Presentation,
     pub(crate) notes: Notes,
 }
 
-/// The operations of an `Exhibit` that need the model's concrete types.
+/// The operations of an `ModelView` that need the model's concrete types.
 pub(crate) trait Typed: Send + Sync {
     fn panels(&self, state: &ErasedState) -> Vec<Panel>;
     fn action(&self, state: &ErasedState, action: &ErasedAction) -> ShownAction;
@@ -230,7 +230,7 @@ impl Found {
     }
 }
 
-impl Exhibit {
+impl ModelView {
     /// Wraps a model and its properties. `shows` renders its states and actions.
     pub fn new<M: Checkable>(claimed: Claimed<M>, shows: impl Shows<M>) -> Self {
         let search = |model: &M, properties: &[_], fairness: &[_], watched: Watched<'_>| {
@@ -241,7 +241,7 @@ impl Exhibit {
         Self::of_shared(model, claimed.properties, claimed.fairness, shows, search)
     }
 
-    /// Like [`Exhibit::new`], for a model that is shared through an `Arc`. The caller supplies the
+    /// Like [`ModelView::new`], for a model that is shared through an `Arc`. The caller supplies the
     /// search.
     pub(crate) fn of_shared<M: Checkable>(
         model: Arc<M>,
@@ -412,9 +412,9 @@ impl Exhibit {
     }
 }
 
-impl Debug for Exhibit {
+impl Debug for ModelView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Exhibit")
+        f.debug_struct("ModelView")
             .field("claims", &self.claimed.properties)
             .finish_non_exhaustive()
     }

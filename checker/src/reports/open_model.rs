@@ -4,7 +4,7 @@ use std::fmt::{self, Debug};
 
 use serde_json::{Value, json};
 
-use super::model_view::Exhibit;
+use super::model_view::ModelView;
 use super::summaries::About;
 
 /// A model that is open in the Explorer.
@@ -12,7 +12,7 @@ pub struct Opened {
     /// The names of the model, the instance and the mutant.
     pub about: About,
     /// The type-erased model with its properties.
-    pub exhibit: Exhibit,
+    pub exhibit: ModelView,
 }
 
 impl Opened {

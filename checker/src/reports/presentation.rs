@@ -22,6 +22,11 @@ use serde_json::Value;
 pub struct Presentation {
     /// The model's heading in the summary. The default is its name.
     pub heading: Option<&'static str>,
+    /// Continues the heading with the size that the summary's sentences share, such as ", with 3
+    /// servers". The default is a colon and the model's summary.
+    pub size: Option<&'static str>,
+    /// Frames the default run, if this model is the program's first.
+    pub frame: Frame,
     /// A short name that the command line also accepts.
     pub alias: Option<&'static str>,
     /// Titles of properties and fairness assumptions. Each name is on a line of its own, and its
@@ -36,9 +41,6 @@ pub struct Presentation {
     pub headlines: Vec<Headline>,
     /// Describes the bounds of an instance, given its parameters. The default lists all parameters.
     pub bounds: fn(&Value) -> String,
-    /// Like `bounds`, but describes only the main bounds, for the summary. The slice always has one
-    /// element: the parameters of one instance.
-    pub largest_bounds: Option<fn(&[&Value]) -> String>,
     /// The instances that `list`, `--help` and the Explorer show first.
     pub headline_instances: Vec<&'static str>,
     /// Groups the parameters in `--help` and in the Explorer. The main group comes first. Each
@@ -51,12 +53,13 @@ impl Default for Presentation {
     fn default() -> Self {
         Self {
             heading: None,
+            size: None,
+            frame: Frame::default(),
             alias: None,
             titles: "",
             reasons: "",
             headlines: Vec::new(),
             bounds: all_parameters,
-            largest_bounds: None,
             headline_instances: Vec::new(),
             parameter_groups: Vec::new(),
         }
@@ -113,54 +116,28 @@ fn all_parameters(parameters: &Value) -> String {
     }
 }
 
-/// A property that the summary highlights. The summary confirms it only if all its instances
-/// pass.
-#[derive(Clone, Copy, Debug)]
+/// The texts with which a run of several models begins and ends.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Frame {
+    /// The first paragraph.
+    pub introduction: &'static str,
+    /// Says what the further checks cover.
+    pub topics: &'static str,
+    /// The last paragraph of a verbose run.
+    pub assumptions: &'static str,
+}
+
+/// A property that the summary highlights. The summary confirms it only if all default instances
+/// pass. For a line about particular instances, see [`Sentence`](crate::instances::Sentence).
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Headline {
     pub(crate) property: &'static str,
     pub(crate) text: &'static str,
-    pub(crate) instance: Option<&'static str>,
-    pub(crate) expected: bool,
-    pub(crate) bounds_of: Option<&'static str>,
 }
 
 impl Headline {
-    /// Creates a headline that combines the results for `property` from all instances in which it
-    /// should hold. `text` states the property and its assumptions in a few words.
+    /// `text` states `property` and its assumptions in a few words.
     pub fn holds(property: &'static str, text: &'static str) -> Self {
-        Self {
-            property,
-            text,
-            instance: None,
-            expected: true,
-            bounds_of: None,
-        }
-    }
-
-    /// Makes the headline show the bounds of `instance`. By default, a headline shows the bounds of
-    /// the instance with the most states.
-    #[must_use]
-    pub fn with_bounds_of(self, instance: &'static str) -> Self {
-        Self {
-            bounds_of: Some(instance),
-            ..self
-        }
-    }
-
-    /// Creates a headline for a `property` that should hold in `instance`.
-    pub fn holds_in(property: &'static str, instance: &'static str, text: &'static str) -> Self {
-        Self {
-            instance: Some(instance),
-            ..Self::holds(property, text)
-        }
-    }
-
-    /// Creates a headline for a `property` that `instance` is expected to violate. `text` says what
-    /// goes wrong.
-    pub fn violated_in(property: &'static str, instance: &'static str, text: &'static str) -> Self {
-        Self {
-            expected: false,
-            ..Self::holds_in(property, instance, text)
-        }
+        Self { property, text }
     }
 }

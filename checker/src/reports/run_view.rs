@@ -5,7 +5,7 @@ use stateright::Model;
 
 use super::address::{Leads, NoSuchRun, RunNumbers, numbered};
 use super::claims::{Here, Kept, Standing, along, kept};
-use super::model_view::Exhibit;
+use super::model_view::ModelView;
 use super::shown::{Intervention, Panel, Scene, Scope, ShownAction};
 use crate::properties::validate::steps;
 use crate::properties::{Claimed, Run, classes_of};
@@ -90,7 +90,7 @@ pub struct Violation {
     pub lines: Vec<String>,
 }
 
-impl Exhibit {
+impl ModelView {
     /// Replays the run that `numbers` encodes, and describes each of its states.
     ///
     /// # Errors

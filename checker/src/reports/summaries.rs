@@ -1,28 +1,7 @@
-//! Defines usage errors, and the summaries that listings show for instances and mutants.
+//! Defines usage errors, and the summaries of mutants and of open models.
 
 use serde::Serialize;
 use thiserror::Error;
-
-/// The summary of a named instance, for listings.
-#[derive(Clone, Debug, Serialize)]
-pub struct InstanceSummary {
-    /// The model's name.
-    pub model: &'static str,
-    /// The instance's name.
-    pub instance: &'static str,
-    /// The instance's purpose, in a line.
-    pub summary: &'static str,
-    /// The command-line flags that turn the default parameters into this instance's parameters.
-    /// Empty if the parameters were passed directly to `Instance::new`.
-    pub flags: String,
-    /// Whether this instance is checked when the user names no instance.
-    pub by_default: bool,
-    /// See [`Instance::is_deep`](crate::instances::Instance::is_deep).
-    #[serde(skip)]
-    pub is_deep: bool,
-    /// The instance's parameters.
-    pub parameters: serde_json::Value,
-}
 
 /// The summary of a mutant, for listings.
 #[derive(Clone, Debug, Serialize)]

@@ -37,7 +37,7 @@ pub struct GuidedRun {
 
 /// A state at which a tour shows commentary.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
-pub struct Stop {
+pub struct TourStop {
     /// The part of the URL that selects the model.
     pub subject: String,
     /// The run, in the text form of [`RunNumbers`](crate::explorer::RunNumbers).

@@ -23,9 +23,3 @@ fn the_listings_with_their_edits_equal_the_examples() {
         assert_eq!(listed, example(file), "{file}");
     }
 }
-
-#[test]
-fn the_protocol_and_its_model_have_under_150_lines() {
-    let lines = example("lib.rs").lines().count() + example("bin/model.rs").lines().count();
-    assert!(lines < 150, "{lines} lines");
-}

@@ -20,7 +20,8 @@
 //! [`Variant`] runs the checks of `cargo actors` on a protocol with rules of your own.
 //!
 //! Each model uses only public items, so you can edit a copy in your own package. Copy its file,
-//! such as `raft.rs`, and the directory `raft/`, which has its flags, search hints and explanations.
+//! such as `raft.rs`, and the directory `raft/`, which has its parameters, search hints,
+//! explanations, instances and mutants.
 //!
 //! # Assumptions
 //!
@@ -58,36 +59,42 @@ extern crate self as quorate_actors;
 use quorate_checker::{ModelCheck, PartialSynchrony};
 
 pub mod adapter;
-pub mod alarms;
 pub mod assertions;
 #[doc(hidden)]
 pub mod command;
+#[doc(hidden)]
+pub mod family;
 pub mod faults;
-mod features;
 pub mod guard;
+#[doc(hidden)]
+pub mod logs;
 pub mod multi_paxos;
 pub mod mutants;
-pub mod office;
 pub mod paxos;
 mod protocol_model;
-mod protocols;
 pub mod raft;
-pub mod renumber;
-mod sampling;
-#[doc(hidden)]
-pub mod selection;
 pub mod service;
 pub mod settings;
 #[doc(hidden)]
 pub mod shown;
-mod sizes;
 pub mod spawn;
 pub mod state_machine;
 pub mod two_phase_commit;
 
 #[doc(inline)]
 pub use command::Variant;
+#[doc(inline)]
+pub use logs::{alarms, office, renumber};
 pub use protocol_model::{Outputs, ProtocolModel};
+
+/// The protocols of `cargo actors`. A new protocol needs one line here.
+#[doc(hidden)]
+pub static FAMILIES: &[&dyn command::Spawnable] = &[
+    &two_phase_commit::TwoPhaseCommitFamily,
+    &paxos::PaxosFamily,
+    &raft::RaftFamily::NEW,
+    &multi_paxos::MultiPaxosFamily::NEW,
+];
 
 /// A model of the protocol `P` with its properties and bounds. `H` is Stateright's history type.
 pub type Check<P, H> = ModelCheck<PartialSynchrony<adapter::Node<P>, (), H>>;

@@ -47,15 +47,22 @@ use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
 pub mod assertions;
 mod batch;
 mod explanations;
-mod flags;
+mod family;
 mod hints;
+mod instances;
+#[doc(hidden)]
+pub mod mutants;
+mod parameters;
+#[doc(hidden)]
+pub mod view;
 
 pub use assertions::assertions;
 use explanations::with_explanations;
 pub use explanations::{disagreements, in_words};
-pub use flags::Size;
+pub use family::MultiPaxosFamily;
 pub use hints::is_spent;
 use hints::with_hints;
+pub use parameters::Size;
 
 /// The protocol that the nodes run. Its state machine, `Register`, keeps every applied command.
 pub type MultiPaxos = paxos::MultiPaxos<Register, &'static dyn Rules>;
@@ -285,7 +292,7 @@ fn minority(size: Size) -> usize {
     usize::from(size.servers - 1) / 2
 }
 
-pub(crate) fn leads(server: &Server) -> bool {
+fn leads(server: &Server) -> bool {
     matches!(server.role, Role::Leader(_))
 }
 

@@ -42,14 +42,22 @@ use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
 
 mod assertions;
 mod explanations;
-mod flags;
+mod family;
+mod features;
 mod hints;
+mod instances;
+#[doc(hidden)]
+pub mod mutants;
+mod parameters;
 mod quorums;
+#[doc(hidden)]
+pub mod view;
 
 pub use assertions::{assertions, message_assertions};
 use explanations::with_explanations;
-pub use flags::Size;
+pub use family::PaxosFamily;
 use hints::with_hints;
+pub use parameters::Size;
 pub use quorums::QuorumSizes;
 
 /// The protocol that the nodes run, with letters as values.
@@ -60,7 +68,7 @@ type Phased = Check<Paxos, Chosen>;
 
 const DECIDES: &str = "a proposed value leads to a decision";
 const SURVIVES: &str = "one running proposer is enough";
-pub(crate) const LEARNED: &str = "a chosen value is learned";
+const LEARNED: &str = "a chosen value is learned";
 
 /// Builds the actors, their network and their faults, without properties.
 pub fn model(size: Size, code: Code<Paxos, dyn Rules>) -> ActorModel<Node<Paxos>, (), Chosen> {
@@ -215,7 +223,7 @@ fn crashes_max(size: Size) -> usize {
 }
 
 /// Whether the model has the property [`LEARNED`], for which all proposers stay down.
-pub(crate) fn can_lose_all_proposers(size: Size) -> bool {
+fn can_lose_all_proposers(size: Size) -> bool {
     crashes_max(size) >= usize::from(size.proposers)
 }
 

@@ -47,15 +47,22 @@ use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork, Network};
 
 pub mod assertions;
 mod explanations;
-mod flags;
+mod family;
 mod hints;
+mod instances;
+#[doc(hidden)]
+pub mod mutants;
+mod parameters;
+#[doc(hidden)]
+pub mod view;
 
 pub use assertions::assertions;
 use explanations::with_explanations;
 pub use explanations::{INCOMPLETE_LEADER, MISMATCHED_LOGS, lost_entries};
-pub use flags::Size;
+pub use family::RaftFamily;
 pub use hints::is_spent;
 use hints::with_hints;
+pub use parameters::Size;
 
 /// The protocol that the nodes run. Its state machine, `Register`, records every applied command.
 pub type Raft = raft::Raft<Register, &'static dyn Rules>;
@@ -301,7 +308,7 @@ fn minority(size: Size) -> usize {
     usize::from(size.servers - 1) / 2
 }
 
-pub(crate) fn leads<M: StateMachine>(server: &Server<M>) -> bool {
+fn leads<M: StateMachine>(server: &Server<M>) -> bool {
     matches!(server.role, Role::Leader(_))
 }
 

@@ -14,12 +14,30 @@ use std::net::{SocketAddrV4, UdpSocket};
 
 use itertools::Itertools;
 use quorate::protocol::{DiskState, Protocol, RecordOf};
+use quorate_checker::entry::Family;
 use stateright::actor::{Actor, ActorModel, Command, Id, Out};
 
 use crate::adapter::{Message, MessageOf, Node, client};
 
 /// The maximum number of clients that a process remembers.
 const CLIENTS_MAX: usize = 64;
+
+/// Gives addresses to a number of processes.
+#[doc(hidden)]
+pub type Addresses<'a> = &'a dyn Fn(usize) -> Result<Vec<SocketAddrV4>, String>;
+
+/// A family of `cargo actors`, whose command `spawn` runs its actors.
+#[doc(hidden)]
+pub trait Spawn: Family {
+    /// Prepares the actors to run over UDP.
+    fn cluster(
+        _parameters: &Self::Parameters,
+        _mutant: Option<&str>,
+        _addresses: Addresses<'_>,
+    ) -> Result<Cluster, String> {
+        Err(format!("{} cannot run over UDP", Self::NAME))
+    }
+}
 
 /// Processes that are ready to run.
 pub struct Cluster {

@@ -46,13 +46,21 @@ use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork, Network};
 
 mod assertions;
 mod explanations;
-mod flags;
+mod family;
+mod features;
 mod hints;
+mod instances;
+#[doc(hidden)]
+pub mod mutants;
+mod parameters;
+#[doc(hidden)]
+pub mod view;
 
 pub use assertions::{assertions, message_assertions};
 use explanations::with_explanations;
-pub use flags::Size;
+pub use family::TwoPhaseCommitFamily;
 use hints::with_hints;
+pub use parameters::Size;
 
 /// The protocol that the nodes run.
 pub type TwoPhaseCommit = quorate::two_phase_commit::TwoPhaseCommit<&'static dyn Rules>;
@@ -64,7 +72,7 @@ type Phased = Check<TwoPhaseCommit, History>;
 const FIRST_EPOCH: u64 = 1;
 
 /// The property of cooperative termination.
-pub(crate) const BLOCKS_WITH_ALL: &str = "a participant blocks only if all do";
+const BLOCKS_WITH_ALL: &str = "a participant blocks only if all do";
 
 /// Builds the actors, their network and their faults, without properties.
 pub fn model(

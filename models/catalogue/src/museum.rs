@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Arg, ArgMatches, Command, value_parser};
-use quorate_actors::selection::Model;
+use quorate_actors::FAMILIES;
 use quorate_checker::Settings;
 use quorate_checker::cli::{AddedCommand, Format, json, print, write_file};
 use quorate_checker::entry::UsageError;
@@ -214,18 +214,19 @@ struct Row {
 }
 
 impl Exhibit {
-    /// The model of `cargo actors`, at its default size. Only `cargo catalogue` has the others.
-    pub fn main_model(&self) -> Option<Model> {
-        let mut all = Model::all().into_iter();
-        all.find(|it| it.names().command == self.model)
+    /// Whether `cargo actors` has the model. Only `cargo catalogue` has the others.
+    pub fn is_of_main_protocol(&self) -> bool {
+        let mut families = FAMILIES.iter();
+        families.any(|it| it.presentation().alias.unwrap_or(it.name()) == self.model)
     }
 
     /// The command that prints the mutant's counterexample.
     fn command(&self) -> String {
         let Self { model, mutant, .. } = self;
-        match self.main_model() {
-            Some(_) => format!("cargo actors check {model} --mutant {mutant}"),
-            None => format!("cargo catalogue mutants {model} --mutant {mutant}"),
+        if self.is_of_main_protocol() {
+            format!("cargo actors check {model} --mutant {mutant}")
+        } else {
+            format!("cargo catalogue mutants {model} --mutant {mutant}")
         }
     }
 

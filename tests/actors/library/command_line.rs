@@ -5,9 +5,8 @@ use std::process::ExitCode;
 
 use quorate_actors::mutants::Code;
 use quorate_actors::paxos;
-use quorate_actors::selection::ActorEntry;
+use quorate_actors::paxos::PaxosFamily;
 use quorate_checker::cli::CommandLine;
-use quorate_checker::entry::Entry;
 use quorate_test_support::{Text, checking_output, output_of_test, with_captured_output};
 
 #[test]
@@ -35,7 +34,7 @@ fn a_checker_without_overflow_checks_passes_nothing_until_the_user_gives_them_up
             name: "checker",
             about: "A checker",
             version: "1",
-            models: vec![ActorEntry::named("paxos") as &dyn Entry].leak(),
+            models: &[&PaxosFamily],
             commands: &[],
         };
         let status = |increments: &[fn(u8) -> u8], arguments: &str| {

@@ -3,7 +3,7 @@
 use itertools::Itertools;
 use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::{Output, Record, Request, TransactionId};
-use quorate_checker::explorer::{Exhibit, RunNumbers};
+use quorate_checker::explorer::{ModelView, RunNumbers};
 use quorate_checker::shown::Colours;
 use quorate_models::catalogue;
 use quorate_test_support::Text;
@@ -12,13 +12,13 @@ use roxmltree::{Document, Node};
 /// Three-phase commit, in which each kind of fault can happen once.
 const HARSH: &str = "--crashes 1 --recovery true --losses 1 --partition true --lost-writes none";
 
-fn exhibit(model: &str, flags: &str) -> Exhibit {
+fn exhibit(model: &str, flags: &str) -> ModelView {
     let model = catalogue::model(model).unwrap();
     model.open(&model.selection().with(flags)).unwrap().exhibit
 }
 
 /// The actions that can follow a run, each with its number and its sentence.
-fn choices(exhibit: &Exhibit, run: &RunNumbers) -> Vec<(usize, String)> {
+fn choices(exhibit: &ModelView, run: &RunNumbers) -> Vec<(usize, String)> {
     let last = exhibit.run(run).unwrap().states.pop().unwrap();
     let next = last.next.into_iter();
     next.filter_map(|it| Some((it.number?, it.action.words)))
@@ -26,7 +26,7 @@ fn choices(exhibit: &Exhibit, run: &RunNumbers) -> Vec<(usize, String)> {
 }
 
 /// The diagram of the run whose steps contain these texts.
-fn diagram(exhibit: &Exhibit, steps: &[&str]) -> String {
+fn diagram(exhibit: &ModelView, steps: &[&str]) -> String {
     let mut run = RunNumbers::default();
     for step in steps {
         let all = choices(exhibit, &run);

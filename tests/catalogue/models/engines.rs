@@ -14,7 +14,7 @@ fn check(model: &str, instance: &str, engine: Engine) -> Report {
     named::check(model, instance, "", &settings).expect("a listed instance")
 }
 
-/// A row of the table of tests/catalogue/models/counts.md: the counts of Quorate's own search. `tools/checks` compares its states with a run.
+/// A row of the table of tests/catalogue/models/counts.md: the counts of Quorate's own search. `tools/check-catalogue` compares its states with a run.
 #[derive(Debug)]
 struct Row {
     states: usize,
@@ -69,7 +69,7 @@ fn compare(sizes: std::ops::RangeInclusive<usize>) -> usize {
         assert_eq!(
             (own.states.generated, own.properties.len()),
             (ours.generated, ours.claims),
-            "{} {}: `tools/checks --write` updates the table",
+            "{} {}: `tools/check-catalogue --write` updates the table",
             listed.model,
             listed.instance
         );

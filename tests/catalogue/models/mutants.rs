@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 
 use quorate::protocol::Protocol;
+use quorate_actors::FAMILIES;
 use quorate_actors::mutants::Mutant;
-use quorate_actors::selection::Model;
 use quorate_checker::Settings;
 use quorate_checker::entry::{Entry, Purpose};
+use quorate_checker::instances::Tier;
 use quorate_checker::report::Outcome;
 use quorate_models::catalogue::MODELS;
 use quorate_models::{replication, roster, three_phase_commit};
@@ -24,9 +25,7 @@ fn methods_of_trait<'a>(source: &'a str, name: &str) -> BTreeSet<&'a str> {
 }
 
 fn is_main_protocol(model: &dyn Entry) -> bool {
-    Model::all()
-        .iter()
-        .any(|it| it.names().report == model.name())
+    FAMILIES.iter().any(|it| it.name() == model.name())
 }
 
 fn assert_finds_every_mutant(model: &dyn Entry) {
@@ -35,7 +34,7 @@ fn assert_finds_every_mutant(model: &dyn Entry) {
     for mutant in model.mutants() {
         let name = mutant.mutant;
         // The command `mutants` runs those that need random runs.
-        if model.purpose_of_mutant(name) != Purpose::Check {
+        if model.purpose_of_mutant(&mutant) != Purpose::Check {
             continue;
         }
         let report = model.check_mutant(name, &Settings::default()).unwrap();
@@ -69,7 +68,7 @@ fn the_published_protocol_breaks_nothing_in_the_instances_of_the_mutants() {
         let mutants = model.mutants();
         for listed in model.instances().iter().filter(|it| !it.by_default) {
             let name = listed.instance;
-            if mutants.iter().any(|it| it.instance == name) && !listed.is_deep {
+            if mutants.iter().any(|it| it.instance == name) && listed.declared.tier != Tier::Deep {
                 let check = named::check(model.name(), name, "", &Settings::default());
                 let report = check.expect("a listed instance");
                 assert_eq!(report.outcome(), Outcome::AsExpected, "{report:#?}");

@@ -1,8 +1,8 @@
-//! The code refines the abstract protocols, and its mutants do not. `tools/checks` runs the rest.
+//! The code refines the abstract protocols, and its mutants do not. `tools/check-catalogue` runs the rest.
 
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::Configuration;
-use quorate_actors::selection::Model;
+use quorate_actors::FAMILIES;
 use quorate_checker::entry::Purpose;
 use quorate_checker::report::{Outcome, PropertyReport, Report};
 use quorate_checker::{Search, Settings, Walks};
@@ -61,19 +61,16 @@ fn a_control_that_fails_in_another_way_counts_as_missed() {
 
 #[test]
 fn every_mutant_that_violates_a_proved_property_is_a_negative_control() {
-    use quorate_actors::mutants::{multi_paxos, paxos, raft, two_phase_commit};
-    let all = [
-        Vec::from_iter(two_phase_commit().iter().map(|it| (it.name, it.breaks))),
-        Vec::from_iter(paxos().iter().map(|it| (it.name, it.breaks))),
-        Vec::from_iter(raft().iter().map(|it| (it.name, it.breaks))),
-        Vec::from_iter(multi_paxos().iter().map(|it| (it.name, it.breaks))),
-    ];
     let mut missing = Vec::new();
-    for (model, mutants) in Model::all().iter().zip(all) {
-        let model = model.names().report;
-        for (name, breaks) in mutants {
-            if PROVED.contains(&breaks) && control(model, name).is_none() {
-                missing.push((model, name));
+    for family in FAMILIES {
+        let instances = family.instances();
+        for mutant in family.mutants() {
+            let listed = instances.iter().find(|it| it.instance == mutant.instance);
+            let has_clients = listed.unwrap().flags.has("--scenario");
+            let is_searched = family.purpose_of_mutant(&mutant) == Purpose::Check;
+            let needs_control = is_searched && !has_clients && PROVED.contains(&mutant.breaks);
+            if needs_control && control(mutant.model, mutant.mutant).is_none() {
+                missing.push((mutant.model, mutant.mutant));
             }
         }
     }

@@ -2,7 +2,7 @@
 
 use itertools::Itertools;
 use quorate_checker::Settings;
-use quorate_checker::explorer::{Exhibit, RunNumbers, ShownRun};
+use quorate_checker::explorer::{ModelView, RunNumbers, ShownRun};
 use quorate_checker::report::Outcome;
 use quorate_checker::shown::{Colours, Panel};
 use quorate_models::catalogue::MODELS;
@@ -47,7 +47,7 @@ fn the_instances_that_exist_only_for_tours_have_the_expected_verdicts() {
 }
 
 /// A run that takes the first action, then the second, and so on: of each kind a few.
-fn wander(exhibit: &Exhibit) -> ShownRun {
+fn wander(exhibit: &ModelView) -> ShownRun {
     let mut numbers = RunNumbers::default();
     for choice in 0.. {
         let run = exhibit.run(&numbers).expect("a run of the model");

@@ -10,7 +10,7 @@ use stateright::{Expectation, Model};
 
 use super::fairness::{Actors, has_actor_actions, is_actor_model};
 use super::symmetry::is_symmetric;
-use super::{Check, GuardedParts, Kind, selected};
+use super::{ErasedCheck, GuardedParts, Kind, selected};
 use crate::properties::{
     Checkable, Claimed, Condition, Exploration, Fairness, NO_DEADLOCK, Parts, Property, Strength,
     refuse_shared_names,
@@ -47,7 +47,7 @@ pub struct Declaration<M: Model> {
     allows_subsumption: bool,
     /// Each constructor has its own, so that a program compiles only the searches that it can
     /// reach.
-    erase: fn(&Self) -> Check,
+    erase: fn(&Self) -> ErasedCheck,
 }
 
 type Explore<M> =
@@ -71,7 +71,7 @@ impl<M: Checkable> Declaration<M> {
         }
     }
 
-    pub(super) fn erased_by(model: Arc<M>, erase: fn(&Self) -> Check) -> Self {
+    pub(super) fn erased_by(model: Arc<M>, erase: fn(&Self) -> ErasedCheck) -> Self {
         let properties = Vec::from_iter(model.properties().into_iter().map(imported));
         refuse_shared_names(&properties);
         Self {
@@ -102,7 +102,7 @@ impl<M: Checkable> Declaration<M> {
         self.guarded_parts.is_some()
     }
 
-    pub fn erase(&self) -> Check {
+    pub fn erase(&self) -> ErasedCheck {
         let mut check = (self.erase)(self);
         (check.scopes, check.default_strength) = (self.scopes.clone(), self.default_strength);
         if let Some(erased) = self.as_actors {
@@ -112,18 +112,18 @@ impl<M: Checkable> Declaration<M> {
         check
     }
 
-    pub(super) fn plain(&self) -> Check {
+    pub(super) fn plain(&self) -> ErasedCheck {
         self.with_full_search(|parts, visitor, settings| {
             explore_with_visitor(parts, None, visitor, settings)
         })
     }
 
     /// `explore` is the full search without symmetry.
-    fn with_full_search(&self, explore: Explore<M>) -> Check {
+    fn with_full_search(&self, explore: Explore<M>) -> ErasedCheck {
         let (own, fairness) = (self.clone(), self.assumptions());
         let strays = Arc::default();
         let visitor = self.visitor(&strays);
-        Check {
+        ErasedCheck {
             claimed: Claimed {
                 model: self.erased_model().with_visitor(visitor.clone()),
                 properties: self.properties.iter().map(erased_property).collect(),
@@ -331,7 +331,7 @@ fn of_actors(
     default_strength: Option<Strength>,
     assumed: Assumed,
     representative: Option<Representative<ActorsState>>,
-) -> Check {
+) -> ErasedCheck {
     let declaration = Declaration {
         actors: Some(Declaration::actors_of(&declared.model)),
         properties: declared.own,
@@ -348,7 +348,7 @@ fn of_phases(
     declared: Synchrony,
     fairness: Vec<Fairness<Synchrony>>,
     representative: Option<Representative<State>>,
-) -> Check {
+) -> ErasedCheck {
     let mut claimed = declared.claimed();
     claimed.properties.push(Synchrony::deliveries_end());
     claimed.fairness.extend(fairness);

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use stateright::actor::{ActorModel, ActorModelState};
 
-use super::{Check, Declaration};
+use super::{Declaration, ErasedCheck};
 use crate::properties::{Condition, NO_DEADLOCK, Predicate, Property, SAME_STEPS};
 use crate::search::actors::erased::{
     ActorsState, Canonical, ErasedActors, Synchrony, erased_canonical,
@@ -49,7 +49,7 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
 }
 
 fn of_guarded(model: Guarded, declared: &Synchrony, scopes: Scopes) -> Declaration<Guarded> {
-    let mut new = Declaration::erased_by(Arc::new(model), |it| Check {
+    let mut new = Declaration::erased_by(Arc::new(model), |it| ErasedCheck {
         guarded: it.guarded_parts.clone(),
         ..it.plain()
     });
@@ -78,7 +78,7 @@ fn quotient(
         let canonical = model.canonical.as_ref().expect("it was just set");
         state.with_actors(canonical(&state.actors, &state.apart))
     });
-    let mut new = Declaration::erased_by(Arc::new(model), |it| Check {
+    let mut new = Declaration::erased_by(Arc::new(model), |it| ErasedCheck {
         guarded: it.guarded_parts.clone(),
         ..it.plain()
     });

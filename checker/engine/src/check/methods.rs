@@ -5,7 +5,7 @@
 
 use stateright::Model;
 
-use super::{Check, Kind, Task, selected};
+use super::{ErasedCheck, Kind, Task, selected};
 use crate::properties::validate::steps;
 use crate::properties::{Exploration, NO_DEADLOCK, Parts, Property, Run};
 use crate::search::actors::erased::{Action, State, Synchrony};
@@ -29,7 +29,7 @@ pub const NO_ACTORS: &str = "--engine stateright needs an `ActorModel` whose pro
 
 /// A kind of search.
 #[derive(Clone, Copy)]
-pub enum Method {
+pub enum Strategy {
     /// Checks the safety of actors, one term or ballot at a time.
     Rounds,
     /// Skips a state of actors if another differs only by having more messages.
@@ -58,9 +58,9 @@ pub enum Coverage {
     NoRun,
 }
 
-impl Method {
+impl Strategy {
     /// The searches to try, in order. The last one never declines.
-    pub(super) fn candidates(check: &Check, settings: &Settings<'_>) -> Vec<Self> {
+    pub(super) fn candidates(check: &ErasedCheck, settings: &Settings<'_>) -> Vec<Self> {
         if settings.engine != Engine::Quorate {
             return vec![Self::Stateright];
         }
@@ -99,7 +99,7 @@ impl Method {
         !matches!(self, Self::Stateright)
     }
 
-    pub fn coverage(self, check: &Check, property: &str) -> Coverage {
+    pub fn coverage(self, check: &ErasedCheck, property: &str) -> Coverage {
         let Some(phases) = check.phases() else {
             return Coverage::AllRuns;
         };
@@ -176,9 +176,9 @@ impl Method {
 /// Runs the first of `methods` that does not decline, and tells the user why a reduction did.
 #[inline]
 pub(super) fn first_applicable(
-    methods: &[Method],
+    methods: &[Strategy],
     task: &Task<'_>,
-) -> (Method, Reduced<ErasedModel>) {
+) -> (Strategy, Reduced<ErasedModel>) {
     let (scopes, mut rounds) = (&task.check.scopes, None);
     for method in methods {
         match (method, method.search(task)) {
@@ -187,15 +187,15 @@ pub(super) fn first_applicable(
                 return (*method, result);
             }
             // Any other search would stop at the model's boundary, or never.
-            (Method::Rounds, Err(Declined(why))) if scopes.demands_all_rounds() => {
+            (Strategy::Rounds, Err(Declined(why))) if scopes.demands_all_rounds() => {
                 let (properties, _) = selected(task.check.claimed.parts(), &task.names);
                 return (*method, without_search(properties, &why));
             }
-            (Method::Rounds, Err(Declined(why))) => {
+            (Strategy::Rounds, Err(Declined(why))) => {
                 tell!("note: rounds are not used, because {why}");
                 rounds = Some(format!("not used, because {why}"));
             }
-            (Method::Subsumption, Err(Declined(why))) => {
+            (Strategy::Subsumption, Err(Declined(why))) => {
                 let mut settings = task.settings.clone();
                 settings.explains_search |= scopes.has_ignore_network || !scopes.typed.is_empty();
                 settings.decline(&why);

@@ -2,7 +2,7 @@
 //!
 //! | module | job |
 //! | --- | --- |
-//! | `declaration` | collects the typed model and its properties, and erases them into a [`Check`] |
+//! | `declaration` | collects the typed model and its properties, and erases them into a [`ErasedCheck`] |
 //! | `methods` | chooses a search, says what it covers, and runs it |
 //! | `earlier` | keeps the runs that an abandoned search has found |
 //! | `verdicts` | turns the search's result into the final verdicts |
@@ -42,7 +42,7 @@ pub use checker_interface::{Quorate, QuorateBuilder, QuorateChecker};
 pub use declaration::Declaration;
 pub use fairness::{Actors, has_actor_actions};
 pub use guarded::{GuardedParts, guarded_state};
-pub use methods::{Coverage, Method, NO_ACTORS, NO_PROTOCOL};
+pub use methods::{Coverage, NO_ACTORS, NO_PROTOCOL, Strategy};
 use saved_results::Earlier;
 pub use stop::Stop;
 pub use verdicts::{Checked, note_strays};
@@ -75,7 +75,7 @@ pub enum Kind {
 }
 
 /// A [`Declaration`] without its types.
-pub struct Check {
+pub struct ErasedCheck {
     pub claimed: Claimed<ErasedModel>,
     pub kind: Kind,
     /// Whether the default fairness is that of an `ActorModel`.
@@ -105,7 +105,7 @@ pub type Early<'a> = Option<&'a dyn Fn(Exploration<ErasedModel>)>;
 
 /// The input of every search.
 struct Task<'a> {
-    check: &'a Check,
+    check: &'a ErasedCheck,
     /// The check's model, without the actions that the selected properties do not need.
     model: ErasedModel,
     /// The selected properties.
@@ -128,7 +128,7 @@ pub fn selected<'a, M: Model>(
     (properties, if has_liveness { fairness } else { &[] })
 }
 
-impl Check {
+impl ErasedCheck {
     /// The model, if it is partially synchronous.
     pub fn phases(&self) -> Option<&Synchrony> {
         (self.kind == Kind::Phased).then(|| self.claimed.model.revealed())
@@ -303,7 +303,7 @@ impl Check {
             settings.names_nondeterminism,
         ) = (true, true);
         settings.started.get_or_insert_with(std::time::Instant::now);
-        let methods = Method::candidates(self, &settings);
+        let methods = Strategy::candidates(self, &settings);
         let task = self.task(methods[0], &settings, early);
         let (method, mut result) = methods::first_applicable(&methods, &task);
         task.earlier.take().restore(&mut result);
@@ -312,7 +312,7 @@ impl Check {
 
     fn task<'a>(
         &'a self,
-        method: Method,
+        method: Strategy,
         settings: &'a Settings<'a>,
         early: Early<'a>,
     ) -> Task<'a> {
@@ -334,7 +334,7 @@ impl Check {
                 && (liveness.is_some() || names.iter().any(|it| phases.throughout.contains(it)));
             // A walk needs the drops, which keep its network small.
             let hides_network = !is_symmetric
-                && !matches!(method, Method::Walks(_))
+                && !matches!(method, Strategy::Walks(_))
                 && self.scopes.hide_network(&properties, stabilises);
             model = ErasedModel::new(Arc::new(phases.narrowed(stabilises, hides_network)));
             names.extend(liveness.map(|_| DELIVERIES_END));

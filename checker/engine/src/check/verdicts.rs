@@ -6,7 +6,7 @@ use std::io::{Write, stderr};
 use stateright::Model;
 
 use super::Task;
-use super::methods::{Coverage, Method};
+use super::methods::{Coverage, Strategy};
 use super::stop::Stop;
 use crate::properties::{Answer, End, Exploration, Run, SYMMETRIC, Verdict};
 use crate::search::Engine;
@@ -25,7 +25,7 @@ pub(super) const HIDES_ACTORS: &str = "It may hold only because an actor crashes
 
 /// The result of a check.
 pub struct Checked {
-    pub method: Method,
+    pub method: Strategy,
     pub found: Exploration<ErasedModel>,
     pub facts: Facts,
     /// Set if the search stopped where the user asked, or gave up.
@@ -36,7 +36,7 @@ pub struct Checked {
     pub restrictions: Vec<String>,
 }
 
-pub(super) fn conclude(task: &Task<'_>, method: Method, result: Reduced<ErasedModel>) -> Checked {
+pub(super) fn conclude(task: &Task<'_>, method: Strategy, result: Reduced<ErasedModel>) -> Checked {
     let mut checked = Checked {
         method,
         found: result.exploration,
@@ -65,7 +65,7 @@ pub(super) fn conclude(task: &Task<'_>, method: Method, result: Reduced<ErasedMo
     }
     // Unlike the other restrictions, these are known even if no search was exhaustive.
     if let Some(phases) = task.phases().filter(|_| checked.restrictions.is_empty())
-        && matches!(method, Method::Walks(_))
+        && matches!(method, Strategy::Walks(_))
     {
         checked.restrictions = phases.broken_links_in_words();
     }

@@ -16,7 +16,8 @@ use crate::cli::pool::as_finished;
 use crate::cli::program::Format;
 use crate::cli::progress::print_between;
 use crate::cli::{conclusion, interrupt, tables};
-use crate::families::checks::{Checks, Frame, Row};
+use crate::families::checks::{Checks, Row};
+use crate::reports::presentation::Frame;
 use crate::reports::report::Outcome;
 use crate::reports::summaries::UsageError;
 
@@ -34,8 +35,10 @@ pub fn run(invocation: &Invocation) -> Result<Outcome, UsageError> {
     let mut usual = checks.iter().flat_map(|it| it.rows.clone()).collect_vec();
     // After the checks for which the first lines wait, the cheapest follow, so that a bug shows early.
     usual.sort_by(|one, other| {
-        let by_rank = one.rank.total_cmp(&other.rank);
-        other.starts_first.cmp(&one.starts_first).then(by_rank)
+        let by_rank = one.rank().total_cmp(&other.rank());
+        (other.schedule.starts_first)
+            .cmp(&one.schedule.starts_first)
+            .then(by_rank)
     });
     let deep = checks.iter().flat_map(|it| it.deep.clone()).collect_vec();
     if options.lists {

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use console::style;
 
-use crate::cli::arguments::{Named, take_command, take_model};
+use crate::cli::arguments::{FirstWord, take_command, take_model};
 use crate::cli::conclusion::is_cut_short;
 use crate::cli::counterexample::first_shown;
 use crate::cli::invocation::Invocation;
@@ -29,7 +29,7 @@ use crate::reports::summaries::UsageError;
 /// Parses the command of a check.
 pub fn parse(line: &CommandLine, row: &Row) -> Result<Invocation, UsageError> {
     let mut words = Vec::from_iter(row.words.iter().map(OsString::from));
-    let Named::Verb(verb) = take_command(line, &mut words) else {
+    let FirstWord::Verb(verb) = take_command(line, &mut words) else {
         return Err(UsageError(format!("'{}' is no check", row.words[0])));
     };
     let entry = take_model(line, verb, &mut words)?;

@@ -8,7 +8,6 @@ use crate::cli::invocation::Invocation;
 use crate::cli::layout::{counted, json};
 use crate::cli::program::{Format, short_name};
 use crate::cli::progress::print_between;
-use crate::cli::subcommand::Verb;
 use crate::cli::{conclusion, interrupt, pool};
 use crate::families::checks::Row;
 use crate::reports::report::{MutantReport, Outcome};
@@ -67,8 +66,9 @@ fn rows(invocation: &Invocation) -> Result<Vec<Row>, UsageError> {
             let name = mutant.mutant;
             known.push(name);
             if wanted.is_none_or(|it| it == name) {
-                let verb = Verb::of(entry.purpose_of_mutant(name)).name();
-                rows.push(Row::of(&[verb, short_name(entry), "--mutant", name]));
+                let flags = vec!["--mutant".to_owned(), name.to_owned()];
+                let purpose = entry.purpose_of_mutant(&mutant);
+                rows.push(Row::new(purpose, short_name(entry), flags));
             }
         }
     }

@@ -44,7 +44,7 @@ pub fn run(
     let (main, smaller) = checks.reported.split_at(checks.reported.len().min(1));
     let mut further = checks.rows.clone();
     further.retain(|row| !checks.reported.iter().any(|it| it.words == row.words));
-    further.sort_by(|one, other| one.rank.total_cmp(&other.rank));
+    further.sort_by(|one, other| one.rank().total_cmp(&other.rank()));
     // The smaller sizes come first, because their counterexamples are the easiest to read.
     let others = [smaller, &further].concat();
     let deep = if options.is_deep {

@@ -26,7 +26,7 @@ pub struct Pace {
 impl Pace {
     /// The pace of a run that checks `lanes` of its `rows` at a time.
     pub fn new(rows: &[Row], lanes: usize) -> Self {
-        let seconds: f32 = rows.iter().filter_map(|row| row.seconds).sum();
+        let seconds: f32 = rows.iter().filter_map(|row| row.schedule.seconds).sum();
         Self {
             run_seconds: seconds / lanes as f32,
             listed_seconds: FIRST_SECONDS,
@@ -36,7 +36,7 @@ impl Pace {
 
     /// Notes that the check of `row` has passed in the time `elapsed`.
     pub fn note_pass(&mut self, row: &Row, elapsed: Duration) {
-        if let Some(seconds) = row.seconds {
+        if let Some(seconds) = row.schedule.seconds {
             self.listed_seconds += seconds;
             self.measured_seconds += elapsed.as_secs_f32();
         }
@@ -49,7 +49,10 @@ impl Pace {
 
     /// Whether a check that has taken `elapsed` has overrun its usual time.
     pub fn has_overrun(&self, row: &Row, elapsed: Duration) -> bool {
-        let allowed = row.seconds.map(|it| TOLERANCE * self.factor() * it + 1.0);
+        let allowed = row
+            .schedule
+            .seconds
+            .map(|it| TOLERANCE * self.factor() * it + 1.0);
         allowed.is_some_and(|it| elapsed.as_secs_f32() > it)
     }
 
@@ -57,19 +60,20 @@ impl Pace {
     /// `run_elapsed`.
     pub fn is_overdue(&self, row: &Row, elapsed: Duration, run_elapsed: Duration) -> bool {
         let is_run_late = run_elapsed.as_secs_f32() >= self.factor() * self.run_seconds;
-        self.has_overrun(row, elapsed) || row.seconds.is_some() && is_run_late
+        self.has_overrun(row, elapsed) || row.schedule.seconds.is_some() && is_run_late
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::families::built::Purpose;
 
     const SECOND: Duration = Duration::from_secs(1);
 
     fn rows() -> Vec<Row> {
-        let mut row = Row::of(&["check"]);
-        row.seconds = Some(6.0);
+        let mut row = Row::new(Purpose::Check, "model", Vec::new());
+        row.schedule.seconds = Some(6.0);
         vec![row; 30]
     }
 
@@ -104,6 +108,10 @@ mod tests {
     #[test]
     fn a_check_of_unknown_cost_is_never_overdue() {
         let long = 100_000 * SECOND;
-        assert!(!Pace::new(&rows(), 2).is_overdue(&Row::of(&["check"]), long, long));
+        assert!(!Pace::new(&rows(), 2).is_overdue(
+            &Row::new(Purpose::Check, "model", Vec::new()),
+            long,
+            long
+        ));
     }
 }

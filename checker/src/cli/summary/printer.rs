@@ -126,7 +126,7 @@ impl<'a> Printer<'a> {
     fn print_summary_so_far(&mut self) {
         let mut sections = Vec::from_iter(self.checks.iter().map(|it| &it.summary));
         if self.options.verbose {
-            sections.extend(self.checks.iter().flat_map(|it| &it.further));
+            sections.extend(self.checks.iter().map(|it| &it.further));
         }
         let mut lines = Vec::new();
         for section in sections {
@@ -149,7 +149,7 @@ impl<'a> Printer<'a> {
 
     /// Prints one paragraph about the further checks, once all of them have finished.
     fn count_further(&mut self) {
-        let sections = self.checks.iter().flat_map(|it| &it.further);
+        let sections = self.checks.iter().map(|it| &it.further);
         let rows = sections.flat_map(|it| &it.lines).flat_map(|it| &it.rows);
         let rows = rows.cloned().collect_vec();
         let Some(results) = results_of(&rows, &self.finished).filter(|it| !it.is_empty()) else {

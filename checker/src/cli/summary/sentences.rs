@@ -9,6 +9,7 @@ use crate::cli::layout::{paragraph, print};
 use crate::cli::program::CommandLine;
 use crate::cli::verdict::kind;
 use crate::families::checks::{Claim, Line, Row, Section};
+use crate::families::sentence::SentenceKind;
 use crate::reports::presentation::Headline;
 use crate::reports::report::Outcome;
 
@@ -19,66 +20,51 @@ pub fn results_of<'a>(rows: &[Row], finished: &'a [Finished]) -> Option<Vec<&'a 
 }
 
 pub fn print_heading(section: &Section) {
-    paragraph(&format!("{}{}", style(&section.name).bold(), section.size));
+    paragraph(&format!("{}{}", style(section.name).bold(), section.size));
 }
 
 /// Prints a sentence. `results` are those of its checks.
 pub fn print_sentence(program: &CommandLine, line: &Line, results: &[&Finished]) {
     let has_passed = results.iter().all(|it| it.outcome == Outcome::AsExpected);
-    let sentence = match &line.claim {
-        Claim::Text { mark, text } if has_passed => {
-            let reports = results.iter().filter_map(|it| it.searched());
-            let times = reports
-                .flat_map(|it| &it.worst_cases)
-                .filter_map(|it| it.time);
-            let time = seconds(times.max().unwrap_or_default());
-            Some((*mark, text.replace("{time}", &time)))
-        }
-        Claim::Text { mark, text } => Some((*mark, text.replace("{time}", "a deadline"))),
-        Claim::Headline(headline) => of_headline(headline, results),
+    let (mark, text) = match line.claim {
+        Claim::Sentence(sentence) => (sentence.mark(), sentence.text()),
+        Claim::Headline(headline) => match of_headline(headline, results) {
+            Some(text) => ('✓', text),
+            None => return,
+        },
     };
-    match sentence {
-        Some((_, text)) if !has_passed => {
-            paragraph(&format!("  {} Not shown. {text}", style('?').yellow()));
-        }
-        Some(('✓', text)) => paragraph(&format!("  {} {text}", style('✓').green())),
-        Some((mark, text)) => paragraph(&format!("  {mark} {text}")),
-        None => {}
+    if has_passed {
+        let reports = results.iter().filter_map(|it| it.searched());
+        let cases = reports.flat_map(|it| &it.worst_cases);
+        let longest = cases.filter_map(|it| it.time).max().unwrap_or_default();
+        let text = text.replace("{time}", &seconds(longest));
+        let mark = if mark == '✓' {
+            style(mark).green()
+        } else {
+            style(mark)
+        };
+        paragraph(&format!("  {mark} {text}"));
+    } else {
+        let text = text.replace("{time}", "a deadline");
+        paragraph(&format!("  {} Not shown. {text}", style('?').yellow()));
     }
-    if let (Claim::Headline(headline), [only]) = (&line.claim, results)
-        && !headline.expected
+    // The command of a named instance is short, and prints the run that shows the limit.
+    if let (Claim::Sentence(sentence), [only]) = (line.claim, results)
+        && sentence.kind == SentenceKind::Limit
+        && only.label().selection.instance.is_some()
     {
         let command = program.command(&only.row.words);
         print(&format!("      {}", style(command).dim()));
     }
 }
 
-/// The mark and the words of a headline. `None` if no check has its property.
-fn of_headline(headline: &Headline, results: &[&Finished]) -> Option<(char, String)> {
-    let mut examples = Vec::new();
-    for finished in results {
-        let Some(report) = finished.searched() else {
-            continue;
-        };
-        let mut properties = report.properties.iter();
-        let property =
-            properties.find(|it| (it.name, it.expected) == (headline.property, headline.expected));
-        examples.extend(property.map(|it| (finished.label(), report, kind(it))));
-    }
-    let (label, report, kind) = examples.into_iter().max_by_key(|(_, report, _)| {
-        let is_named = headline.bounds_of == Some(&report.instance);
-        (is_named, report.states.unique)
-    })?;
-    let text = headline.text;
-    if !headline.expected {
-        return Some(('!', format!("Known limit: {text}.")));
-    }
+/// The words of a headline. `None` if no check expects its property to hold.
+fn of_headline(headline: Headline, results: &[&Finished]) -> Option<String> {
+    let reports = results.iter().filter_map(|it| it.searched());
+    let mut properties = reports.flat_map(|it| &it.properties);
+    let kind = kind(properties.find(|it| it.name == headline.property && it.expected)?);
     let kind = kind[..1].to_uppercase() + &kind[1..];
-    let sentence = match label.presentation.largest_bounds {
-        Some(bounds) => format!("{kind}: {text}, with {}.", bounds(&[&report.parameters])),
-        None => format!("{kind}: {text}."),
-    };
-    Some(('✓', sentence))
+    Some(format!("{kind}: {}.", headline.text))
 }
 
 fn seconds(time: Duration) -> String {

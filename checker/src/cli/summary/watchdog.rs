@@ -104,7 +104,7 @@ impl Watchdog {
         if watched.is_over {
             rows.clear();
         }
-        rows.sort_by(|one, other| one.rank.total_cmp(&other.rank));
+        rows.sort_by(|one, other| one.rank().total_cmp(&other.rank()));
         watched.patience = watched.patience.saturating_mul(PATIENCE_FACTOR);
         rows
     }
@@ -175,11 +175,12 @@ impl Watchdog {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::families::built::Purpose;
 
     /// Begins the first of `checks`, and says whether it is set aside once it has taken `seconds`.
     fn is_set_aside(checks: usize, restarts: usize, seconds: u64) -> bool {
-        let mut row = Row::of(&["check"]);
-        row.seconds = Some(10.0);
+        let mut row = Row::new(Purpose::Check, "model", Vec::new());
+        row.schedule.seconds = Some(10.0);
         let watchdog = Watchdog::new(Pace::new(&vec![row.clone(); checks], 1), checks);
         for _ in 0..restarts {
             watchdog.take_set_aside();

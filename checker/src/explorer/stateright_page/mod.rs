@@ -8,7 +8,7 @@ use stateright::{Model, Path};
 
 use crate::properties::Run;
 use crate::properties::validate::steps;
-use crate::reports::model_view::Exhibit;
+use crate::reports::model_view::ModelView;
 use crate::search::erased::ErasedModel;
 
 pub mod files;
@@ -28,7 +28,7 @@ pub struct Plain {
 }
 
 impl Plain {
-    pub fn of(exhibit: &Exhibit, run: &Run<ErasedModel>) -> Self {
+    pub fn of(exhibit: &ModelView, run: &Run<ErasedModel>) -> Self {
         let model = &exhibit.claimed.model;
         let last_step = steps(run).last();
         let actions = run.steps.iter().map(|(action, _)| action);

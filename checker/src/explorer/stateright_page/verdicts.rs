@@ -4,11 +4,11 @@ use itertools::Itertools;
 use serde_json::{Value, json};
 
 use crate::explorer::searches::SearchView;
-use crate::reports::model_view::{Exhibit, FoundVerdict, ShownClaim};
+use crate::reports::model_view::{FoundVerdict, ModelView, ShownClaim};
 use crate::reports::times::milliseconds;
 
 pub struct Verdicts<'a> {
-    pub exhibit: &'a Exhibit,
+    pub exhibit: &'a ModelView,
     pub search: SearchView,
     /// Whether properties appear under their titles, instead of their names.
     pub shows_titles: bool,

@@ -9,7 +9,7 @@ use stateright::Model;
 use super::ActorView;
 use super::reading::{Action, Reader, Removed, State, Text};
 use crate::properties::{Condition, Property, Run};
-use crate::reports::model_view::{Exhibit, Found};
+use crate::reports::model_view::{Found, ModelView};
 use crate::reports::report::RunReport;
 use crate::search::actors::Moment;
 use crate::search::model_stepper::explore_model;
@@ -102,7 +102,7 @@ impl Recording {
 
     /// Prepares the recorded runs for the Explorer. The Explorer lists runs as examples or
     /// counterexamples of properties, so this function makes up one property for each run.
-    pub fn exhibit(self) -> Exhibit {
+    pub fn exhibit(self) -> ModelView {
         let properties = self.runs.iter().enumerate().map(|(index, it)| {
             let last = (index, it.moments.len() - 1);
             Property::holds(
@@ -114,7 +114,7 @@ impl Recording {
             )
         });
         let (properties, view) = (properties.collect(), self.view());
-        Exhibit::of_shared(
+        ModelView::of_shared(
             Arc::new(self),
             properties,
             Vec::new(),

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use itertools::Itertools;
-use quorate_engine::check::{Check, guarded_state};
+use quorate_engine::check::{ErasedCheck, guarded_state};
 use stateright::actor::Id;
 use stateright::{Model, Path};
 
@@ -160,7 +160,7 @@ impl<M: Checkable> ActorView<M> {
 
 impl ActorView<ErasedModel> {
     /// `None` unless the check's model is an `ActorModel`, or wraps one in partial synchrony or a guard.
-    pub fn of(check: &Check, given: &[String], views: &OwnViews) -> Option<Self> {
+    pub fn of(check: &ErasedCheck, given: &[String], views: &OwnViews) -> Option<Self> {
         let plain = Self::new(&check.actor_model()?, given);
         if let Some(guarded) = &check.guarded {
             return Some(plain.guarded(guarded.model.first_requester(), views.clone()));

@@ -26,6 +26,7 @@ pub type Amend<P> = fn(&<P as Protocol>::State, &Input<P>, &mut <P as Protocol>:
 /// * the step's timer changes, which the hook edits;
 /// * a function that returns a timer's correct range of durations in the state after the step.
 pub type Retime<P> = fn(&<P as Protocol>::State, &Input<P>, &mut Timers<P>, &Ranges<'_, P>);
+/// The correct range of durations of each timer.
 pub type Ranges<'a, P> = dyn Fn(&<P as Protocol>::Timer) -> Durations + 'a;
 /// A hook that lets a mutant change the records of a checkpoint.
 pub type Checkpoint<P> = fn(&mut Vec<RecordOf<P>>);

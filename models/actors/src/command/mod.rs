@@ -4,19 +4,17 @@
 
 use std::process::ExitCode;
 
-use crate::protocols;
+use crate::FAMILIES;
 
 mod program;
 mod spawn;
 mod variant;
 
-pub use spawn::SpawnCommand;
+pub use spawn::{SpawnCommand, Spawnable};
 pub use variant::Variant;
 
 /// The command `spawn` with all protocols.
-pub static SPAWN: SpawnCommand = SpawnCommand {
-    entries: protocols::ALL,
-};
+pub static SPAWN: SpawnCommand = SpawnCommand { entries: FAMILIES };
 
 /// Shows a checker whether this package has overflow checks.
 #[inline(never)]
@@ -28,6 +26,6 @@ pub fn increment(number: u8) -> u8 {
 pub fn main() -> ExitCode {
     let about = "Checks Stateright actor models of two-phase commit, Paxos, Raft and Multi-Paxos \
                  for safety and liveness";
-    let line = program::command_line(about, protocols::ALL);
+    let line = program::command_line(about, FAMILIES);
     line.run_with_overflow_checks(&[quorate::increment, increment], std::env::args_os())
 }

@@ -5,11 +5,13 @@ use std::path::PathBuf;
 use quorate_checker::cli::{AddedCommand, CommandLine};
 use quorate_checker::entry::Entry;
 
-use super::spawn::SpawnCommand;
-use crate::selection::ActorEntry;
+use super::spawn::{SpawnCommand, Spawnable};
 
-pub fn command_line(about: &'static str, entries: &'static [ActorEntry]) -> CommandLine {
-    let models = entries.iter().map(|entry| entry as &dyn Entry);
+pub fn command_line(
+    about: &'static str,
+    entries: &'static [&'static dyn Spawnable],
+) -> CommandLine {
+    let models = entries.iter().map(|&entry| entry as &dyn Entry);
     let spawn: &dyn AddedCommand = Box::leak(Box::new(SpawnCommand { entries }));
     CommandLine {
         name: name().leak(),

@@ -8,11 +8,12 @@ use std::time::{Duration, SystemTime};
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches};
 use itertools::Itertools;
 use quorate_checker::cli::{AddedCommand, Format, print};
-use quorate_checker::entry::{Entry, Flags, Purpose, UsageError};
+use quorate_checker::entry::{Entry, Flags, Offered, Purpose, Selection, UsageError};
 use quorate_checker::report::Outcome;
 use quorate_checker::tell;
 
-use crate::selection::{ActorEntry, Model, PARAMETERS};
+use crate::family::PARAMETERS;
+use crate::spawn::{Addresses, Cluster, Spawn};
 
 /// The client's pause before sending or resending. Raft usually elects a leader within this time.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -34,14 +35,33 @@ const IGNORED: [&str; 13] = [
     "early-safety",
 ];
 
+/// A model of the command line whose actors can run over UDP.
+pub trait Spawnable: Entry {
+    /// Prepares the actors of `selection`.
+    fn cluster(&self, selection: &Selection, addresses: Addresses<'_>) -> Result<Cluster, String>;
+}
+
+impl<O: Offered<Family: Spawn>> Spawnable for O {
+    fn cluster(&self, selection: &Selection, addresses: Addresses<'_>) -> Result<Cluster, String> {
+        let parameters = self.parameters(selection, Purpose::Check);
+        let parameters = parameters.map_err(|error| error.0)?;
+        <O::Family as Spawn>::cluster(&parameters, selection.mutant.as_deref(), addresses)
+    }
+}
+
 /// The command `spawn`.
-#[derive(Debug)]
+#[expect(missing_debug_implementations, reason = "`Entry` lacks it")]
 pub struct SpawnCommand {
-    pub(super) entries: &'static [ActorEntry],
+    pub(super) entries: &'static [&'static dyn Spawnable],
+}
+
+/// The model's name on the command line.
+fn short_name(entry: &dyn Spawnable) -> &'static str {
+    entry.presentation().alias.unwrap_or(entry.name())
 }
 
 /// Adds the flags of a model. The help lists only those that have an effect.
-fn with_model(command: Command, entry: &ActorEntry) -> Command {
+fn with_model(command: Command, entry: &dyn Spawnable) -> Command {
     let own = entry.flags(Purpose::Check, Command::new(""));
     let flags = own.get_arguments().map(|flag| {
         let is_ignored = flag.get_long().is_some_and(|it| IGNORED.contains(&it))
@@ -51,7 +71,7 @@ fn with_model(command: Command, entry: &ActorEntry) -> Command {
     let mutant = Arg::new("mutant")
         .long("mutant")
         .value_name("NAME")
-        .hide(!entry.has_mutants())
+        .hide(entry.mutants().is_empty())
         .help("Plant this bug; `list MODEL` prints the names");
     command.args(flags).arg(mutant)
 }
@@ -60,15 +80,14 @@ impl AddedCommand for SpawnCommand {
     fn command(&self) -> Command {
         let command = Place::augment_args(Command::new("spawn"));
         let command = command.about("Run a model's actors over UDP on loopback");
-        if let [only] = self.entries {
-            let names = [only.names().command, only.names().report];
+        if let &[only] = self.entries {
+            let names = [short_name(only), only.name()];
             let name = Arg::new("model").value_parser(names).hide(true);
             return with_model(command, only).arg(name);
         }
-        let model = |entry: &ActorEntry| {
-            let names = entry.names();
-            let alias = Some(names.report).filter(|it| *it != names.command);
-            let command = Command::new(names.command).aliases(alias);
+        let model = |&entry: &&dyn Spawnable| {
+            let alias = entry.presentation().alias.map(|_| entry.name());
+            let command = Command::new(short_name(entry)).aliases(alias);
             with_model(command, entry).about(entry.summary())
         };
         command
@@ -83,16 +102,19 @@ impl AddedCommand for SpawnCommand {
     fn run(&self, _: &str, matches: &ArgMatches, _: Format) -> Result<Outcome, UsageError> {
         let place = Place::from_arg_matches(matches)?;
         let (name, matches) = matches.subcommand().unwrap_or(("", matches));
-        let mut entries = self.entries.iter();
-        let entry = (entries.find(|it| it.names().command == name)).unwrap_or(&self.entries[0]);
+        let mut entries = self.entries.iter().copied();
+        let entry = (entries.find(|it| short_name(*it) == name)).unwrap_or(self.entries[0]);
         let known = entry.flags(Purpose::Check, Command::new(""));
         let flags = Flags::given(known.get_arguments(), matches);
         for flag in flags.names().filter(|it| IGNORED.contains(&&it[2..])) {
             tell!("note: {flag} has no effect on 'spawn'");
         }
-        let mutant = matches.get_one::<String>("mutant").map(String::as_str);
-        let model = entry.model().chosen(&flags, mutant, Purpose::Check)?;
-        run(&model, &place).map_err(UsageError)?;
+        let selection = Selection {
+            mutant: matches.get_one::<String>("mutant").cloned(),
+            flags,
+            ..entry.selection()
+        };
+        run(entry, &selection, &place).map_err(UsageError)?;
         Ok(Outcome::AsExpected)
     }
 }
@@ -181,14 +203,15 @@ fn loopback_socket() -> io::Result<UdpSocket> {
     UdpSocket::bind((Ipv4Addr::LOCALHOST, 0))
 }
 
-fn run(model: &Model, place: &Place) -> Result<(), String> {
+fn run(entry: &dyn Spawnable, selection: &Selection, place: &Place) -> Result<(), String> {
     if place.port == 0 && place.directory.is_some() {
         return Err("--directory needs the same ports at each start: omit --port 0".to_owned());
     }
     let directory = place.enter()?;
-    let cluster = model
-        .cluster(&|count| place.addresses(count).and_then(owning_all_records))
-        .map_err(|error| error.0)
+    let cluster = entry
+        .cluster(selection, &|count| {
+            place.addresses(count).and_then(owning_all_records)
+        })
         .inspect_err(|_| {
             if place.directory.is_none() {
                 // The temporary directory is still empty.

@@ -1,15 +1,21 @@
 //! Turns a user's rules into the program of `cargo actors`.
 
 use std::ffi::OsString;
+use std::path::PathBuf;
 use std::process::ExitCode;
 
+use derive_where::derive_where;
 use quorate::{multi_paxos, paxos, raft, two_phase_commit};
-use quorate_checker::entry::Entry;
+use quorate_checker::entry::{Family, Flags, VariantOf};
 
 use super::program::command_line;
-use crate::protocols;
-use crate::selection::declaration::Declaration;
-use crate::selection::{ActorEntry, OwnRules};
+use super::spawn::Spawnable;
+use crate::family::{ModelSize, Parameters};
+use crate::multi_paxos::MultiPaxosFamily;
+use crate::paxos::PaxosFamily;
+use crate::raft::RaftFamily;
+use crate::spawn::Spawn;
+use crate::two_phase_commit::TwoPhaseCommitFamily;
 
 /// A protocol with rules of your own, as a program with the checks and the commands of
 /// `cargo actors`.
@@ -31,40 +37,49 @@ use crate::selection::{ActorEntry, OwnRules};
 ///     Variant::raft(&CommitsOldEntries).main()
 /// }
 /// ```
-#[derive(Clone, Debug)]
+#[derive_where(Debug)]
+#[derive(Clone)]
 #[must_use]
 pub struct Variant {
-    entry: ActorEntry,
+    #[derive_where(skip)]
+    rules: OwnRules,
+    listed: Option<Vec<Vec<String>>>,
+}
+
+#[derive(Clone, Copy)]
+enum OwnRules {
+    TwoPhaseCommit(&'static dyn two_phase_commit::Rules),
+    Paxos(&'static dyn paxos::Rules),
+    Raft(&'static dyn raft::Rules),
+    MultiPaxos(&'static dyn multi_paxos::Rules),
 }
 
 impl Variant {
     /// A variant of two-phase commit.
     pub fn two_phase_commit(rules: &'static dyn two_phase_commit::Rules) -> Self {
-        Self::new(
-            &protocols::two_phase_commit::DECLARATION,
-            OwnRules::new(rules),
-        )
+        Self::new(OwnRules::TwoPhaseCommit(rules))
     }
 
     /// A variant of single-decree Paxos.
     pub fn paxos(rules: &'static dyn paxos::Rules) -> Self {
-        Self::new(&protocols::paxos::DECLARATION, OwnRules::new(rules))
+        Self::new(OwnRules::Paxos(rules))
     }
 
     /// A variant of Raft.
     pub fn raft(rules: &'static dyn raft::Rules) -> Self {
-        Self::new(&protocols::raft::DECLARATION, OwnRules::new(rules))
+        Self::new(OwnRules::Raft(rules))
     }
 
     /// A variant of Multi-Paxos.
     pub fn multi_paxos(rules: &'static dyn multi_paxos::Rules) -> Self {
-        Self::new(&protocols::multi_paxos::DECLARATION, OwnRules::new(rules))
+        Self::new(OwnRules::MultiPaxos(rules))
     }
 
-    fn new(declaration: &'static Declaration, rules: OwnRules) -> Self {
-        let mut entry = ActorEntry::of(declaration);
-        entry.rules = Some(rules);
-        Self { entry }
+    fn new(rules: OwnRules) -> Self {
+        Self {
+            rules,
+            listed: None,
+        }
     }
 
     /// Replaces the protocol's default checks, for a variant that needs other sizes or has other
@@ -73,8 +88,15 @@ impl Variant {
     /// Each item has the flags of one search of `check`, such as `"--servers 4 --terms 1"`. Its
     /// crashes lose unsynced writes, unless it has `--lost-writes none`.
     pub fn checks(mut self, checks: impl IntoIterator<Item: Into<String>>) -> Self {
-        let listed = self.entry.listed.get_or_insert_default();
-        listed.extend(checks.into_iter().map(Into::into));
+        let listed = self.listed.get_or_insert_default();
+        for check in checks {
+            let check: String = check.into();
+            let mut words = Vec::from_iter(check.split_whitespace().map(str::to_owned));
+            if !Flags::of_text(&check).has("--lost-writes") {
+                words.push("--lost-writes=lazy".to_owned());
+            }
+            listed.push(words);
+        }
         self
     }
 
@@ -89,9 +111,41 @@ impl Variant {
 
     /// Like [`Self::main`], with these arguments. The first is the program's name.
     pub fn main_with_args(self, arguments: impl IntoIterator<Item: Into<OsString>>) -> ExitCode {
-        let heading = self.entry.presentation().heading.unwrap_or_default();
+        let entry = match self.rules {
+            OwnRules::TwoPhaseCommit(rules) => {
+                self.offered::<TwoPhaseCommitFamily, _>("A variant of two-phase commit", rules)
+            }
+            OwnRules::Paxos(rules) => self.offered::<PaxosFamily, _>("A variant of Paxos", rules),
+            OwnRules::Raft(rules) => self.offered::<RaftFamily, _>("A variant of Raft", rules),
+            OwnRules::MultiPaxos(rules) => {
+                self.offered::<MultiPaxosFamily, _>("A variant of Multi-Paxos", rules)
+            }
+        };
+        let heading = entry.presentation().heading.unwrap_or_default();
         let about = format!("{heading}: checks it for safety and liveness");
-        let line = command_line(about.leak(), vec![self.entry].leak());
+        let line = command_line(about.leak(), vec![entry].leak());
         line.run(arguments.into_iter().map(Into::into))
+    }
+
+    fn offered<F, S>(
+        self,
+        heading: &'static str,
+        rules: &'static S::Rules,
+    ) -> &'static dyn Spawnable
+    where
+        F: Family<Parameters = Parameters<S>> + Spawn + 'static,
+        S: ModelSize,
+    {
+        let program = PathBuf::from(std::env::args_os().next().unwrap_or_default());
+        Box::leak(Box::new(VariantOf::<F> {
+            heading,
+            program: program
+                .file_stem()
+                .unwrap_or_default()
+                .display()
+                .to_string(),
+            change: Box::new(move |parameters| parameters.rules = Some(rules)),
+            listed: self.listed,
+        }))
     }
 }

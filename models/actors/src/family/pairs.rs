@@ -1,63 +1,52 @@
-//! The size of each pair of features.
-
-use std::sync::LazyLock;
+//! Generates an instance for each pair of a protocol's features.
 
 use itertools::Itertools;
 use quorate::protocol::Protocol;
+use quorate_checker::instances::Sentence;
 
-use super::{Feature, Needs, logs, paxos, two_phase_commit};
-use crate::service::{MultiPaxos, Raft, Versioned};
+use super::ModelSize;
+use super::features::Feature;
+use super::instances::{InstanceOf, search};
 
-/// The check of two features.
-pub(crate) struct Pair {
-    pub names: [&'static str; 2],
-    pub flags: String,
+/// The least size that meets the needs of two features.
+#[derive(Debug)]
+pub struct Least<S> {
+    pub size: S,
+    /// The approximate processor time of its check.
     pub seconds: f32,
+    /// Whether the check must cover safety after stabilisation too.
+    pub has_late_safety: bool,
 }
 
-pub(crate) static OF_COMMIT: Pairs = LazyLock::new(|| pairs(&two_phase_commit::all()));
-pub(crate) static OF_PAXOS: Pairs = LazyLock::new(|| pairs(&paxos::all()));
-pub(crate) static OF_RAFT: Pairs = LazyLock::new(|| pairs(&logs::all::<Raft<Versioned>>()));
-pub(crate) static OF_MULTI_PAXOS: Pairs =
-    LazyLock::new(|| pairs(&logs::all::<MultiPaxos<Versioned>>()));
-
-type Pairs = LazyLock<Vec<Pair>>;
-
-/// Every pair of `features` that one model can have.
-fn pairs<P: Protocol, N: Needs>(features: &[Feature<P, N>]) -> Vec<Pair> {
-    let mut all = Vec::new();
+/// Every pair of `features` for which `least` has a size. An instance is named like `reads+snapshots`.
+///
+/// This leaks the names, so call it only once for each protocol.
+pub fn pairs<P: Protocol, N: Default, S: ModelSize>(
+    features: &[Feature<P, N>],
+    least: fn(&N) -> Option<Least<S>>,
+) -> Vec<InstanceOf<S>> {
+    let mut instances = Vec::new();
+    let mut names = Vec::new();
     for [one, other] in features.iter().array_combinations() {
         let mut needs = N::default();
         (one.needs)(&mut needs);
         (other.needs)(&mut needs);
-        if let Some(flags) = needs.flags() {
-            all.push(Pair {
-                names: [one.name, other.name],
-                flags,
-                seconds: needs.seconds(),
-            });
-        }
+        let Some(least) = least(&needs) else {
+            continue;
+        };
+        let name = format!("{}+{}", one.name, other.name).leak();
+        let purpose = "the least size at which one run has both features";
+        let mut instance = search(name, purpose, least.size).taking(least.seconds);
+        instance.parameters.together = vec![one.name.to_owned(), other.name.to_owned()];
+        instance.parameters.early_safety = !least.has_late_safety;
+        instances.push(instance);
+        names.extend([one.name, other.name]);
     }
-    all
-}
-
-/// The flags of the pair with these `names`, such as `"reads,snapshots"`.
-fn size(pairs: &'static [Pair], names: &str) -> &'static str {
-    let found = pairs.iter().find(|pair| names.split(',').eq(pair.names));
-    &found
-        .unwrap_or_else(|| panic!("there is no pair {names}"))
-        .flags
-}
-
-pub(crate) fn of_commit(names: &str) -> &'static str {
-    size(&OF_COMMIT, names)
-}
-
-pub(crate) fn of_paxos(names: &str) -> &'static str {
-    size(&OF_PAXOS, names)
-}
-
-/// Multi-Paxos has the sizes of Raft, except for those that change members.
-pub(crate) fn of_logs(names: &str) -> &'static str {
-    size(&OF_RAFT, names)
+    let text = format!(
+        "It passes with {} pairs of these features, each at the least size at which one run has \
+         both: {}.",
+        instances.len(),
+        names.iter().unique().join(", ")
+    );
+    Sentence::holds(text.leak()).further().shown_by(instances)
 }

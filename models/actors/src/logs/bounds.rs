@@ -1,13 +1,11 @@
 //! The bounds that both logs have, and the smaller sizes at which their crashes lose writes.
 
-use quorate_checker::entry::UsageError;
-
+use crate::family::words::{counted, disks};
 use crate::faults::Faults;
-use crate::selection::declaration::lowering;
-use crate::selection::words::{counted, disks};
 use crate::settings::LogSettings;
 
-#[derive(Clone, Copy)]
+/// The parts of a size that both logs have.
+#[derive(Clone, Copy, Debug)]
 pub struct Bounds {
     pub servers: u8,
     /// The log's word for its rounds: "term" or "ballot".
@@ -21,12 +19,14 @@ pub struct Bounds {
     pub commands: u8,
     /// Whether a smaller size of Multi-Paxos has only one slot.
     pub is_one_slot: bool,
+    pub early_timers: bool,
+    pub early_safety: bool,
     pub settings: LogSettings,
     pub faults: Faults,
 }
 
 impl Bounds {
-    pub fn validate(&self) -> Result<(), UsageError> {
+    pub fn validate(&self) -> Result<(), String> {
         let (settings, faults, servers) = (self.settings, self.faults, self.servers);
         let linked = faults.broken_links.map_or(0, |it| it.servers());
         let why = if settings.election_max() < settings.timeouts().election {
@@ -42,7 +42,7 @@ impl Bounds {
         } else {
             return Ok(());
         };
-        Err(UsageError(why.to_owned()))
+        Err(why.to_owned())
     }
 
     /// The servers and the rounds in words, such as "3 servers, 2 terms".
@@ -53,6 +53,11 @@ impl Bounds {
         } else {
             format!("{servers}, {}", counted(self.rounds, self.round))
         }
+    }
+
+    /// Whether the log has any of the nodes' options.
+    pub(super) fn has_options(&self) -> bool {
+        self.settings.deployed || self.settings.pre_vote || self.settings.check_quorum
     }
 
     /// The nodes' options in words. The text is empty or begins with a comma.
@@ -82,9 +87,9 @@ impl Bounds {
         words
     }
 
-    /// The flags for three servers with one round, for two servers with several, and for a change of
-    /// leaders among three servers.
-    pub fn smaller(&self, is_variant: bool, shorten_logs: impl Fn(&mut Self)) -> Vec<String> {
+    /// Three servers with one round, two servers with several, and a change of leaders among three
+    /// servers.
+    pub fn smaller(&self, is_variant: bool, shorten_logs: impl Fn(&mut Self)) -> Vec<Self> {
         let linked = self.faults.broken_links.map_or(0, |it| it.servers() as u8);
         let needed = if is_variant {
             self.servers
@@ -108,7 +113,7 @@ impl Bounds {
             shorten_logs(&mut change_of_leaders);
             sizes.push(change_of_leaders);
         }
-        sizes.iter().map(|it| self.flags_for(it)).collect()
+        sizes
     }
 
     fn with_at_most(&self, servers: u8, rounds: u8) -> Self {
@@ -120,21 +125,5 @@ impl Bounds {
             is_any: false,
             ..*self
         }
-    }
-
-    /// The flags that turn these bounds into `smaller`.
-    fn flags_for(&self, smaller: &Self) -> String {
-        let mut flags = lowering("servers", self.servers, smaller.servers);
-        if self.is_any || smaller.rounds != self.rounds {
-            flags += &format!(" --{}s={}", self.round, smaller.rounds);
-        }
-        flags += &lowering("commands", self.commands, smaller.commands);
-        if smaller.is_one_slot && !self.is_one_slot {
-            flags += " --slots=1";
-        }
-        if smaller.by_rounds && !self.by_rounds {
-            flags += " --rounds";
-        }
-        flags
     }
 }

@@ -1,26 +1,28 @@
-//! What the declarations of Raft and Multi-Paxos share: faults, scenarios with clients, and walks.
+//! Gives a log's models to the command line and the Explorer: the log by itself, its scenarios with
+//! clients, and the services that walks draw.
 
-use std::fmt::Debug;
+use std::marker::PhantomData;
 use std::time::Duration;
 
-use clap::{ArgMatches, Args, Command};
+use clap::{Arg, Command, value_parser};
+use itertools::Itertools;
+use quorate::protocol::Protocol;
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{Label, Purpose, UsageError};
-use serde::Serialize;
+use quorate_checker::entry::{
+    Example, Family, Label, MutantSummary, Purpose, Searches, Selection, UsageError,
+};
+use quorate_checker::instances::DEFAULT;
+use quorate_checker::presentation::Presentation;
 use serde_json::{Value, json};
 
-use crate::features;
-use crate::mutants::{Code, Mutant};
-use crate::selection::choice::Choice;
-use crate::selection::declaration::{Addresses, Drawn, Size, names_of};
-use crate::selection::words::counted;
-use crate::service::{self, Log, LogInvariants, Name, Scenario, Versioned, Workload};
-use crate::spawn::Cluster;
-
-pub mod bounds;
-mod scenarios;
-
-use bounds::Bounds;
+use super::instances::WALKS;
+use super::parameters::{Drawn, LogSize, WithClients};
+use super::{features, scenarios};
+use crate::family::instances::InstanceOf;
+use crate::family::{self, Examples};
+use crate::mutants::{Code, Mutant, summaries};
+use crate::service::{self, Log, LogInvariants, Name, OPERATIONS, Scenario, Versioned, Workload};
+use crate::spawn::{Addresses, Cluster, Spawn};
 
 const ENVIRONMENT: &str = "Until the system stabilises, messages are lost, duplicated and \
     reordered, processes restart, and a running timer may fire at any moment. Then faults and bounds \
@@ -32,78 +34,307 @@ const NOTATION_OF_SERVICES: [&str; 3] = [
     "the timers Silence and LateSilence fire if a follower has not heard from its leader",
 ];
 
-pub type ServiceMutants<L> = Vec<Mutant<L, <L as Log>::Rules>>;
-
-/// The size of a log's model without clients.
-pub trait LogSize: Args + Copy + Debug + Send + Serialize + Sync + 'static {
+/// What differs between the families of Raft and Multi-Paxos.
+pub trait LogModel: LogSize {
+    /// The log by itself.
+    type Protocol: Protocol;
     /// The log as a service with clients.
-    type Service: LogInvariants<Machine = Versioned>;
+    type Service: LogInvariants<Machine = Versioned, Rules = Self::Rules>;
 
+    const NAME: &'static str;
+    const SUMMARY: &'static str;
+    /// Explains the abbreviations in a counterexample.
+    const NOTATION: &'static str;
+    const EXAMPLES: Examples;
     /// A scenario that has every assertion of the log.
     const FULLEST: Name;
+    const MUTANTS: Mutants<Self>;
 
-    /// Applies the choices that are no flags of the size.
-    fn adapt(&mut self, choice: &Choice);
+    fn instances() -> Vec<InstanceOf<WithClients<Self>>>;
 
-    fn bounds(&self) -> Bounds;
-
-    fn in_words(&self) -> String;
-
-    /// The restrictions that the checker cannot see.
-    fn assumptions(&self) -> Vec<String> {
-        Vec::new()
-    }
-
-    /// Gives `smaller` the shortest logs with which a later leader can miss a lost write.
-    fn shorten_logs(&self, smaller: &mut Bounds);
+    fn presentation() -> Presentation;
 
     /// The model with its properties. With `sync`, it is the model for runs with delays.
-    fn model(
-        self,
-        choice: &Choice,
-        sync: Option<Duration>,
-    ) -> Result<Box<dyn AnyModel>, UsageError>;
+    fn check(self, code: CodeOf<Self>, sync: Option<Duration>) -> Box<dyn AnyModel>;
 
-    fn spawn(self, choice: &Choice, addresses: Addresses<'_>) -> Result<Cluster, UsageError>;
-
-    fn mutants_of_scenarios() -> ServiceMutants<Self::Service>;
+    /// Prepares the actors to run over UDP.
+    fn cluster(self, code: CodeOf<Self>, addresses: Addresses<'_>) -> Result<Cluster, String>;
 }
 
-pub fn flags<S: LogSize>(command: Command) -> Command {
-    scenarios::with_flags(S::augment_args(command), S::Service::CHANGES_MEMBERS)
+type CodeOf<M> = Code<<M as LogModel>::Protocol, <M as LogSize>::Rules>;
+type ServiceCodeOf<M> = Code<<M as LogModel>::Service, <M as LogSize>::Rules>;
+type List<P, M> = fn() -> Vec<Mutant<P, <M as LogSize>::Rules>>;
+type Parameters<M> = family::Parameters<WithClients<M>>;
+
+/// The mutants of a log.
+#[derive(Debug)]
+pub struct Mutants<M: LogModel> {
+    pub without_clients: List<M::Protocol, M>,
+    pub with_clients: List<M::Service, M>,
+    /// Those that need more servers or longer logs than any search has.
+    pub only_in_walks: List<M::Service, M>,
+    /// All that a walk can have.
+    pub for_walks: List<M::Service, M>,
 }
 
-pub fn size<S: LogSize>(matches: &ArgMatches, choice: &Choice) -> Result<Box<dyn Size>, UsageError>
+/// The models of the log whose size has the type `M`.
+#[derive(Debug)]
+pub struct LogFamily<M>(PhantomData<fn() -> M>);
+
+impl<M> LogFamily<M> {
+    /// The only value of this type.
+    pub const NEW: Self = Self(PhantomData);
+}
+
+impl<M: LogModel> Family for LogFamily<M>
 where
-    Code<S::Service, <S::Service as Log>::Rules>: Default,
+    CodeOf<M>: Default,
+    ServiceCodeOf<M>: Default,
 {
-    let mut own = S::from_arg_matches(matches)?;
-    own.adapt(choice);
-    own.bounds().validate()?;
-    let mut scenario = scenarios::read(matches)?;
-    match &mut scenario {
-        Some((_, scenario)) => scenario.early_safety = choice.early_safety,
-        None if choice.together.is_empty() => {}
-        None => return Err(UsageError("--together needs --scenario".to_owned())),
+    type Parameters = Parameters<M>;
+    const NAME: &'static str = M::NAME;
+    const SUMMARY: &'static str = M::SUMMARY;
+
+    fn instances() -> Vec<InstanceOf<WithClients<M>>> {
+        M::instances()
     }
-    Ok(Box::new(WithClients { own, scenario }))
+
+    fn validate(parameters: &Parameters<M>) -> Result<(), String> {
+        let size = parameters.size();
+        size.log.bounds().validate()?;
+        if let Some(drawn) = size.drawn {
+            draw::<M>(size.walk, drawn).map_err(|error| error.to_string())?;
+        } else if let Some((_, scenario)) = size.scenario() {
+            let validity = scenario.validate(M::Service::CHANGES_MEMBERS);
+            validity.map_err(|error| error.to_string())?;
+            if parameters.sampled_sync().is_some_and(|it| !it.is_zero()) {
+                return Err("a scenario's disks are atomic: omit --sync-ms".to_owned());
+            }
+        } else if !parameters.together.is_empty() {
+            return Err("--together needs --scenario".to_owned());
+        }
+        parameters.validate(&features::all::<M::Service>())
+    }
+
+    fn model(parameters: &Parameters<M>) -> Box<dyn AnyModel> {
+        let size = parameters.size();
+        if size.drawn.is_some() || size.clients.scenario.is_some() {
+            return service(parameters, parameters.code());
+        }
+        size.log.check(parameters.code(), parameters.sampled_sync())
+    }
+
+    fn mutants() -> Vec<MutantSummary> {
+        itertools::concat([
+            summaries(M::NAME, &(M::MUTANTS.without_clients)()),
+            summaries(M::NAME, &(M::MUTANTS.with_clients)()),
+            summaries(M::NAME, &(M::MUTANTS.only_in_walks)()),
+        ])
+    }
+
+    fn mutant(parameters: &Parameters<M>, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
+        let size = parameters.size();
+        let model = if size.drawn.is_some() {
+            find(M::MUTANTS.for_walks, name).map(|it| service(parameters, it.code))
+        } else if size.clients.scenario.is_some() {
+            find(M::MUTANTS.with_clients, name).map(|it| service(parameters, it.code))
+        } else {
+            let mutant = find(M::MUTANTS.without_clients, name);
+            mutant.map(|it| size.log.check(it.code, parameters.sampled_sync()))
+        };
+        model.ok_or_else(|| UsageError(misfit::<M>(name, size.drawn.is_some())))
+    }
+
+    fn liveness_assumptions(parameters: &Parameters<M>) -> Vec<String> {
+        match parameters.given.clients.scenario {
+            Some(_) => vec!["--live".to_owned()],
+            None => Vec::new(),
+        }
+    }
+
+    fn presentation() -> Presentation {
+        M::presentation()
+    }
+
+    fn describe(parameters: &Parameters<M>, purpose: Purpose, label: &mut Label) {
+        let assertions = M::Service::assertions(&Scenario::named(M::FULLEST));
+        parameters.describe(label, M::NOTATION, assertions);
+        let size = parameters.size();
+        let bounds = size.log.bounds();
+        label.environment = Some(ENVIRONMENT);
+        // With broken links, a run lasts for seconds, and most of its steps are heartbeats.
+        label.is_outlined = bounds.faults.broken_links.is_some();
+        if let Some(drawn) = size.drawn {
+            describe_walk::<M>(size.walk, drawn, label);
+        } else if let Some((name, scenario)) = size.scenario() {
+            label.parameters = json!(scenario);
+            label.parameters["scenario"] = json!(name);
+            label.notation.extend(NOTATION_OF_SERVICES);
+            label.assumptions = scenarios::assumptions(&scenario, bounds.round);
+            label.hint = (!scenario.live).then_some("--live checks liveness");
+            label.remedy = Some("it needs a client");
+        } else {
+            label.parameters = json!(size.log);
+            label.assumptions = size.log.assumptions();
+            label.remedy = Some("omit --rounds, --entries and --slots");
+            if purpose == Purpose::Check && !bounds.has_options() && parameters.rules.is_none() {
+                label.bounds += ", as in its paper";
+            }
+        }
+    }
+
+    fn offered_flags(purpose: Purpose, command: Command) -> Command {
+        if purpose == Purpose::Simulate {
+            let servers = Arg::new("servers")
+                .long("servers")
+                .value_name("SERVERS")
+                .value_parser(value_parser!(u8).range(3..=9))
+                .help("Number of servers [default: each walk draws 3 or 5]");
+            return command.arg(servers);
+        }
+        let common = [
+            "servers",
+            "terms",
+            "ballots",
+            "commands",
+            "deployed",
+            "broken-links",
+            "scenario",
+        ];
+        let command = family::offered_flags::<WithClients<M>>(purpose, command, &common);
+        command.mut_args(|flag| {
+            let changes_members = ["next_voters", "then_voters"].contains(&flag.get_id().as_str());
+            if changes_members && !M::Service::CHANGES_MEMBERS {
+                flag.hide(true)
+            } else {
+                flag
+            }
+        })
+    }
+
+    fn select(
+        mut instance: Parameters<M>,
+        selection: &Selection,
+        purpose: Purpose,
+    ) -> Result<Parameters<M>, UsageError> {
+        let flags = &selection.flags;
+        let name = selection.instance.as_deref();
+        let names_no_size = name.is_none_or(|it| [DEFAULT, WALKS].contains(&it));
+        let is_drawn = flags.has("--walk") || purpose == Purpose::Simulate && names_no_size;
+        // The size of a bug without clients would not fit a scenario.
+        let adds_clients = flags.has("--scenario") && instance.given.clients.scenario.is_none();
+        if is_drawn || adds_clients && name.is_none() {
+            instance = Parameters::default();
+        }
+        let mut selected = instance.select(selection, purpose)?;
+        let size = &mut selected.given;
+        if is_drawn {
+            if let Some(flag) = flags.without(["--walk", "--servers"]).names().next() {
+                return Err(UsageError(format!(
+                    "each walk draws its own size: omit {flag}"
+                )));
+            }
+            let servers = flags.has("--servers").then(|| size.log.bounds().servers);
+            size.drawn = Some(Drawn { servers });
+        }
+        size.reconcile(flags).map_err(UsageError)?;
+        let mutant = selection.mutant.as_deref();
+        let mutant = mutant.and_then(|name| find(M::MUTANTS.without_clients, name));
+        if mutant.is_some_and(|it| it.is_deployed) {
+            size.change_bounds(|bounds| bounds.settings.deployed = true);
+        }
+        Ok(selected)
+    }
+
+    fn searches(parameters: &Parameters<M>, has_own_engine: bool) -> Searches<Parameters<M>> {
+        parameters.searches(has_own_engine)
+    }
+
+    fn examples(purpose: Purpose) -> Vec<Example> {
+        M::EXAMPLES.of(purpose)
+    }
 }
 
-/// The service that `seed` selects. `mutants` are those that walks can have.
-pub fn draw<L: LogInvariants<Machine = Versioned>>(
-    seed: u64,
-    servers: Option<u8>,
-    choice: &Choice,
-    mutants: ServiceMutants<L>,
-) -> Result<Drawn, UsageError>
+impl<M: LogModel> Spawn for LogFamily<M>
 where
-    Code<L, L::Rules>: Default,
+    CodeOf<M>: Default,
+    ServiceCodeOf<M>: Default,
 {
-    let (scenario, check) = service::for_walks(seed, servers, &choice.code([mutants])?)
-        .map_err(|error| UsageError(error.to_string()))?;
+    fn cluster(
+        parameters: &Parameters<M>,
+        mutant: Option<&str>,
+        addresses: Addresses<'_>,
+    ) -> Result<Cluster, String> {
+        parameters.refuse_features()?;
+        if parameters.given.clients.scenario.is_some() {
+            return Err("only `check`, `sample` and `explore` run a scenario".to_owned());
+        }
+        let code = match mutant {
+            Some(name) => {
+                let mutant = find(M::MUTANTS.without_clients, name);
+                mutant.ok_or_else(|| misfit::<M>(name, false))?.code
+            }
+            None => parameters.code(),
+        };
+        parameters.given.log.cluster(code, addresses)
+    }
+}
+
+fn find<P: Protocol, R: ?Sized>(
+    list: fn() -> Vec<Mutant<P, R>>,
+    name: &str,
+) -> Option<Mutant<P, R>> {
+    list().into_iter().find(|mutant| mutant.name == name)
+}
+
+/// Says why the selected model cannot have this mutant.
+fn misfit<M: LogModel>(name: &str, is_drawn: bool) -> String {
+    let why = if is_drawn {
+        "needs delays: use `sample`"
+    } else if find(M::MUTANTS.without_clients, name).is_some() {
+        "belongs to the model without clients: omit --scenario"
+    } else if find(M::MUTANTS.with_clients, name).is_some() {
+        "needs --scenario"
+    } else {
+        "needs `simulate`"
+    };
+    format!("the mutant {name} {why}")
+}
+
+/// The scenario or the drawn service of valid parameters.
+fn service<M: LogModel>(parameters: &Parameters<M>, code: ServiceCodeOf<M>) -> Box<dyn AnyModel> {
+    const VALID: &str = "the scenario is valid";
+    let size = parameters.size();
+    if let Some(drawn) = size.drawn {
+        let scenario = draw::<M>(size.walk, drawn).expect(VALID);
+        return Box::new(service::for_walks(&scenario, &code).expect(VALID));
+    }
+    let (_, mut scenario) = size.scenario().expect("there is a scenario");
+    let is_sampled = parameters.sampled_sync().is_some();
+    scenario.live |= is_sampled;
+    let workload = Workload::new((1..=u8::MAX).collect(), vec![()]);
+    let code = parameters.demanding(code, &features::all());
+    let check = service::check(&scenario, &workload, &code).expect(VALID);
+    if is_sampled {
+        Box::new(check.ordered_links())
+    } else {
+        Box::new(check)
+    }
+}
+
+fn draw<M: LogModel>(seed: Option<u64>, drawn: Drawn) -> Result<Scenario, service::ScenarioError> {
+    service::draw(
+        seed.unwrap_or(0),
+        drawn.servers,
+        M::Service::CHANGES_MEMBERS,
+    )
+}
+
+/// Without a `seed`, the label describes the walks of all seeds.
+fn describe_walk<M: LogModel>(seed: Option<u64>, drawn: Drawn, label: &mut Label) {
+    let scenario = json!(draw::<M>(seed, drawn).expect("the scenario is valid"));
     // A walk does not have the scenario's other bounds.
-    let all = json!(scenario);
-    let mut parameters = all["walk"].clone();
+    label.parameters = scenario["walk"].clone();
     for name in [
         "servers",
         "scripts",
@@ -111,132 +342,34 @@ where
         "next_voters",
         "heartbeat_milliseconds",
     ] {
-        parameters[name] = all[name].clone();
+        label.parameters[name] = scenario[name].clone();
     }
-    Ok(Drawn {
-        check: Box::new(check),
-        parameters,
-    })
+    label.bounds = if seed.is_some() {
+        in_words(&label.parameters)
+    } else {
+        let servers = drawn
+            .servers
+            .map_or("3 or 5".to_owned(), |it| it.to_string());
+        format!("{servers} servers with the nodes' settings, 3 clients")
+    };
+    label.notation.extend(NOTATION_OF_SERVICES);
+    label.remedy = Some("omit --rounds, --entries and --slots");
+    label.walking.draws = true;
+    label.walking.operations = Some(OPERATIONS);
 }
 
-/// A log's size, or the scenario that replaces it.
-#[derive(Debug)]
-struct WithClients<S> {
-    own: S,
-    scenario: Option<(Name, Scenario)>,
-}
-
-fn check_service<S: LogSize>(
-    scenario: &Scenario,
-    choice: &Choice,
-) -> Result<service::Check<S::Service>, UsageError>
-where
-    Code<S::Service, <S::Service as Log>::Rules>: Default,
-{
-    let workload = Workload::new((1..=u8::MAX).collect(), vec![()]);
-    let code = choice.code([S::mutants_of_scenarios()])?;
-    let code = choice.demanding(code, &features::logs::all())?;
-    service::check(scenario, &workload, &code).map_err(|error| UsageError(error.to_string()))
-}
-
-impl<S: LogSize> Size for WithClients<S>
-where
-    Code<S::Service, <S::Service as Log>::Rules>: Default,
-{
-    fn parameters(&self) -> Value {
-        let Some((name, scenario)) = &self.scenario else {
-            return json!(self.own);
-        };
-        let mut parameters = json!(scenario);
-        parameters["scenario"] = json!(name);
-        parameters
-    }
-
-    fn bounds(&self) -> String {
-        let Some((name, scenario)) = &self.scenario else {
-            return self.own.in_words();
-        };
-        let servers = counted(scenario.servers, "server");
-        let bounds = scenarios::bounds(*name, scenario);
-        format!("{servers} in the scenario {bounds}")
-    }
-
-    fn processes(&self) -> String {
-        if self.scenario.is_some() {
-            return self.bounds();
-        }
-        let own = self.own.bounds();
-        counted(own.servers, "server") + &own.options() + &own.faults()
-    }
-
-    fn assertions(&self) -> Vec<&'static str> {
-        names_of(S::Service::assertions(&Scenario::named(S::FULLEST)))
-    }
-
-    fn describe(&self, label: &mut Label, purpose: Purpose, choice: &Choice) {
-        let own = self.own.bounds();
-        label.environment = Some(ENVIRONMENT);
-        // With broken links, a run lasts for seconds, and most of its steps are heartbeats.
-        label.is_outlined = own.faults.broken_links.is_some();
-        if self.scenario.is_some() || purpose == Purpose::Simulate {
-            label.notation.extend(NOTATION_OF_SERVICES);
-        }
-        if let Some((_, scenario)) = &self.scenario {
-            label.assumptions = scenarios::assumptions(scenario, own.round);
-            label.hint = (!scenario.live).then_some("--live checks liveness");
-            label.remedy = Some("it needs a client");
-            return;
-        }
-        label.assumptions = self.own.assumptions();
-        label.remedy = Some("omit --rounds, --entries and --slots");
-        if purpose == Purpose::Check && own.options().is_empty() && choice.rules.is_none() {
-            label.bounds += ", as in its paper";
+/// The parameters that are set, such as "servers 3, tail 2".
+fn in_words(parameters: &Value) -> String {
+    let mut parts = Vec::new();
+    for (name, value) in parameters.as_object().into_iter().flatten() {
+        let name = name.replace('_', " ");
+        match value {
+            Value::Null | Value::Bool(false) => {}
+            Value::Bool(true) => parts.push(name),
+            Value::Array(items) if items.is_empty() => {}
+            Value::Array(items) => parts.push(format!("{name} {}", items.iter().join(" "))),
+            _ => parts.push(format!("{name} {value}")),
         }
     }
-
-    fn scenario(&self) -> Option<&(Name, Scenario)> {
-        self.scenario.as_ref()
-    }
-
-    fn can_lose_writes(&self) -> bool {
-        !self.own.bounds().is_any
-    }
-
-    fn smaller(&self, is_variant: bool) -> Vec<String> {
-        // Scenarios use no symmetry.
-        if self.scenario.is_some() {
-            return vec![String::new()];
-        }
-        let shorten = |smaller: &mut Bounds| self.own.shorten_logs(smaller);
-        self.own.bounds().smaller(is_variant, shorten)
-    }
-
-    fn check(&self, choice: &Choice) -> Result<Box<dyn AnyModel>, UsageError> {
-        match &self.scenario {
-            Some((_, scenario)) => Ok(Box::new(check_service::<S>(scenario, choice)?)),
-            None => self.own.model(choice, None),
-        }
-    }
-
-    fn sampled(&self, choice: &Choice, sync: Duration) -> Result<Box<dyn AnyModel>, UsageError> {
-        let Some((_, mut scenario)) = self.scenario.clone() else {
-            return self.own.model(choice, Some(sync));
-        };
-        if !sync.is_zero() {
-            let why = "a scenario's disks are atomic: omit --sync-ms";
-            return Err(UsageError(why.to_owned()));
-        }
-        scenario.live = true;
-        Ok(Box::new(
-            check_service::<S>(&scenario, choice)?.ordered_links(),
-        ))
-    }
-
-    fn cluster(&self, choice: &Choice, addresses: Addresses<'_>) -> Result<Cluster, UsageError> {
-        if self.scenario.is_some() {
-            let why = "only `check`, `sample` and `explore` run a scenario";
-            return Err(UsageError(why.to_owned()));
-        }
-        self.own.spawn(choice, addresses)
-    }
+    parts.join(", ").replace('"', "")
 }

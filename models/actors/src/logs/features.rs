@@ -4,12 +4,17 @@ use itertools::Itertools;
 use quorate::protocol::Input;
 use quorate::replicated_log::{Entry, Output, Request, Stage, Timer};
 
+use super::clients::Clients;
+use super::{LogSize, WithClients, scenario};
 use crate::assertions::Step;
-use crate::service::{Log, View};
+use crate::family::pairs::Least;
+use crate::family::{ModelSize, features};
+use crate::faults::{Disks, LostWrites};
+use crate::service::{Log, Name, View};
 
-type Feature<L> = super::Feature<L, Needs>;
+type Feature<L> = features::Feature<L, Needs>;
 
-pub(crate) fn all<L: Log>() -> Vec<Feature<L>> {
+pub fn all<L: Log>() -> Vec<Feature<L>> {
     let mut all = vec![
         Feature::<L>::new("elections", |it| {
             it.has_followers = true;
@@ -74,8 +79,8 @@ pub(crate) fn all<L: Log>() -> Vec<Feature<L>> {
     all
 }
 
-#[derive(Default)]
-pub(crate) struct Needs {
+#[derive(Debug, Default)]
+pub struct Needs {
     /// Whether the cluster must have a second server at some time.
     has_followers: bool,
     has_election: bool,
@@ -117,93 +122,75 @@ impl Needs {
     }
 
     /// The value of `--clients`.
-    fn scripts(&self) -> String {
+    fn scripts(&self) -> Vec<String> {
         let needs_write = self.reads || self.has_copies || self.opens_session || self.has_batches;
         // A change of members writes entries of its own.
         if self.changes_members() && !needs_write {
-            return "none".to_owned();
+            return vec!["none".to_owned()];
         }
         let script = if self.reads { "wr" } else { "w" };
         match (self.has_batches, self.opens_session) {
-            (true, true) => format!("{script}o,{script}o"),
-            (true, false) => format!("{script},{script}"),
+            (true, true) => vec![format!("{script}o"); 2],
+            (true, false) => vec![script.to_owned(); 2],
             // A second client would make these sizes too large.
-            (false, true) if self.is_live => "wow".to_owned(),
-            (false, true) if self.adds_server => "o".to_owned(),
-            (false, true) => format!("{script},o"),
-            (false, false) => script.to_owned(),
+            (false, true) if self.is_live => vec!["wow".to_owned()],
+            (false, true) if self.adds_server => vec!["o".to_owned()],
+            (false, true) => vec![script.to_owned(), "o".to_owned()],
+            (false, false) => vec![script.to_owned()],
         }
     }
 
-    fn membership_flags(&self) -> Vec<String> {
+    fn add_changes(&self, clients: &mut Clients) {
         let last = self.servers() + u8::from(self.adds_server);
-        let from = |first: u8| (first..=last).join(",");
-        match (self.has_second_change, self.removes_leader) {
-            (false, false) => vec![format!("--next-voters={}", from(1))],
-            (false, true) => vec![format!("--next-voters={}", from(2))],
-            (true, removes_leader) => {
-                let then = match removes_leader {
-                    true => from(2),
-                    false => (1..last).join(","),
-                };
-                vec![
-                    format!("--next-voters={}", from(1)),
-                    format!("--then-voters={then}"),
-                ]
-            }
-        }
+        let from = |first: u8| Some(Vec::from_iter(first..=last));
+        (clients.next_voters, clients.then_voters) =
+            match (self.has_second_change, self.removes_leader) {
+                (false, false) => (from(1), None),
+                (false, true) => (from(2), None),
+                (true, false) => (from(1), Some((1..last).collect())),
+                (true, true) => (from(1), from(2)),
+            };
     }
 
-    fn disks(&self) -> &'static str {
+    fn disks(&self) -> Disks {
         match (self.loses_all, self.changes_members()) {
-            (true, false) => "--lost-writes=all",
+            (true, false) => Some(LostWrites::All),
             // A change of members writes many records, so it can afford one kind of fault less.
-            (true, true) | (false, false) => "--lost-writes=lazy",
-            (false, true) => "--lost-writes=none",
+            (true, true) | (false, false) => Some(LostWrites::Lazy),
+            (false, true) => None,
         }
     }
 }
 
-impl super::Needs for Needs {
-    fn flags(&self) -> Option<String> {
-        if self.needs_queue && !self.loses_all {
-            return None;
-        }
-        let mut flags = vec![format!(
-            "--scenario=writes --servers={} --clients={}",
-            self.servers(),
-            self.scripts()
-        )];
-        if self.changes_members() {
-            flags.extend(self.membership_flags());
-        }
-        // Liveness costs almost nothing with a single server.
-        let is_live = self.is_live || self.has_one_server();
-        for (is_needed, flag) in [
-            (self.has_election, "--owners=1,2"),
-            (self.has_copies, "--copies=2"),
-            (self.has_batches, "--batches"),
-            (self.compacts, "--compacting=1"),
-            (self.has_transfer, "--transfer-to=2"),
-            // With this interval, one heartbeat is enough to abort a transfer.
-            (
-                self.has_heartbeats,
-                "--early-timers --heartbeat-milliseconds=600",
-            ),
-            (self.has_late_messages, "--late-messages"),
-            (is_live, "--live"),
-            (true, self.disks()),
-        ] {
-            if is_needed {
-                flags.push(flag.to_owned());
-            }
-        }
-        Some(flags.join(" "))
+/// The least size that meets `needs`.
+pub fn least<S: LogSize>(needs: &Needs) -> Option<Least<WithClients<S>>> {
+    if needs.needs_queue && !needs.loses_all {
+        return None;
     }
-
-    fn seconds(&self) -> f32 {
-        if self.adds_server { 0.4 } else { 0.1 }
+    let mut size = scenario(Name::Writes).servers(needs.servers());
+    size.set_disks(needs.disks());
+    if needs.has_heartbeats {
+        size = size.early_timers();
     }
+    let clients = &mut size.clients;
+    clients.clients = Some(needs.scripts());
+    if needs.changes_members() {
+        needs.add_changes(clients);
+    }
+    clients.owners = needs.has_election.then(|| vec![1, 2]);
+    clients.copies = needs.has_copies.then_some(2);
+    clients.batches = needs.has_batches;
+    clients.compacting = needs.compacts.then(|| vec![1]);
+    clients.transfer_to = needs.has_transfer.then_some(2);
+    clients.late_messages = needs.has_late_messages;
+    // Liveness costs almost nothing with a single server.
+    clients.live = needs.is_live || needs.has_one_server();
+    Some(Least {
+        size,
+        seconds: if needs.adds_server { 0.4 } else { 0.1 },
+        // A client's timed retry of a read comes only after stabilisation.
+        has_late_safety: needs.reads && needs.is_live,
+    })
 }
 
 /// The server before and after a step, unless that is a start.

@@ -5,7 +5,6 @@ use std::fmt::Debug;
 use itertools::Itertools;
 use quorate_actors::adapter::{Node, names};
 use quorate_actors::alarms::{self, NO_ALARM};
-use quorate_actors::shown;
 use quorate_checker::ModelCheck;
 use stateright::actor::ActorModel;
 
@@ -57,7 +56,7 @@ pub(super) fn with_explanations(
     let names = names(&model.actors);
     ModelCheck::erased(model)
         .actor_names(names)
-        .show_actors(shown::multi_paxos::of_actor)
+        .show_actors(super::view::of_actor)
         .show_history(|history| in_words(history))
         .describe_history(conflicts)
         .describe_violation(NO_ALARM, |servers| {

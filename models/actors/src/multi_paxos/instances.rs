@@ -1,153 +1,285 @@
-//! The default checks of Multi-Paxos.
+//! What is checked of Multi-Paxos, at which size, and why.
 
-use quorate_checker::entry::Purpose;
+use std::sync::LazyLock;
 
-use crate::features::pairs;
-use crate::mutants::delays;
-use crate::selection::choice::listed;
-use crate::selection::rows::{DefaultChecks, Line, Method, Row, Rows, Section};
-use crate::selection::sampled::SampledLine;
-use crate::sizes::{self, scenarios};
+use quorate_actors::family::instances::{
+    by, deadline, default_size, delays, in_tier, search, slow_disks,
+};
+use quorate_actors::family::pairs::pairs;
+use quorate_actors::faults::LostWrites;
+use quorate_actors::logs::instances::{self as shared, LogInstance, alone};
+use quorate_actors::logs::{features, scenario};
+use quorate_actors::service::Name::{Reads, Snapshots};
+use quorate_actors::service::{self, Versioned};
+use quorate_checker::instances::{Method, Sentence, Tier};
 
-pub const ROWS: Rows = Rows("multi-paxos");
+use super::Size;
 
-pub fn all() -> DefaultChecks {
-    DefaultChecks {
-        default_seconds: 50.0,
-        summary: summary(),
-        further: Section::further([with_clients(), at_other_sizes()].concat()),
-        in_ci: ROWS.searches(sizes::DEEP_MULTI_PAXOS.in_ci, 0.0),
-        nightly: nightly(),
+type Instances = Vec<LogInstance<Size>>;
+
+pub static ALL: LazyLock<Instances> = LazyLock::new(|| {
+    itertools::concat([
+        vec![default_size().taking(50.0)],
+        summary(),
+        with_clients(),
+        as_in_the_paper(),
+        as_deployed(),
+        pairs(
+            &features::all::<service::MultiPaxos<Versioned>>(),
+            features::least,
+        ),
+        random(),
+        in_tier(Tier::Ci, in_ci()),
+        in_tier(Tier::Deep, deep_sizes()),
+        in_tier(
+            Tier::Deep,
+            shared::with_each_link(
+                "three-ballots-broken-link",
+                Size {
+                    commands: 0,
+                    ..deployed()
+                },
+            ),
+        ),
+        in_tier(Tier::Deep, shared::deep_scenarios()),
+    ])
+});
+
+/// The default size, with the nodes' options.
+fn deployed() -> Size {
+    let mut size = Size::default();
+    size.settings.deployed = true;
+    size
+}
+
+/// The smallest size at which a server may stay down.
+fn empty_ballot(base: Size) -> Size {
+    Size {
+        ballots: 1,
+        commands: 0,
+        ..base
     }
 }
 
-fn summary() -> Section {
-    Section {
-        size: ", with 3 servers, 3 ballots and short logs",
-        lines: vec![
-            Line::holds(
-                "Safety: each slot of the log gets at most one command.",
-                [ROWS.search(sizes::TWO_SLOTS, 3.7)],
-            ),
-            Line::holds(
-                "Liveness: a new command is applied within {time}, even if only 2 servers run. To \
-                 keep this check small, clients send nothing until the faults end.",
-                [ROWS.search(sizes::DEPLOYED, 1.6)],
-            ),
-            Line::holds(
-                "In a simpler model, Stateright's checker confirms safety and that a leader is \
-                 eventually elected.",
-                [
-                    ROWS.by(
-                        Method::Stateright,
-                        "--ballots=2 --commands=2 --slots=1",
-                        2.6,
-                    ),
-                    ROWS.by(
-                        Method::StaterightLiveness("commit"),
-                        sizes::EMPTY_BALLOT,
-                        3.0,
-                    ),
-                ],
-            ),
-        ],
+/// Logs of one slot, searched one ballot at a time.
+fn one_slot(base: Size) -> Size {
+    Size {
+        slots: Some(1),
+        rounds: true,
+        ..base
     }
+}
+
+fn losing(lost: LostWrites, mut size: Size) -> Size {
+    size.faults.lost_writes = Some(lost);
+    size
+}
+
+fn summary() -> Instances {
+    let usual = Size::default();
+    let confirmed = Sentence::holds(
+        "In a simpler model, Stateright's checker confirms safety and that a leader is eventually \
+         elected.",
+    );
+    vec![
+        alone("two-slots", "three leaders compete for two slots, with the nodes' options", Size { rounds: true, ..deployed() })
+        .taking(3.7)
+        .showing(Sentence::safety("each slot of the log gets at most one command.")),
+        alone("deployed", "liveness with the nodes' options", Size { commands: 0, ..deployed() })
+        .taking(1.6)
+        .showing(Sentence::liveness(
+            "a new command is applied within {time}, even if only 2 servers run. To keep this check \
+             small, clients send nothing until the faults end.",
+        )),
+        by(Method::Stateright, "stateright", "Stateright's checker confirms safety", Size { ballots: 2, slots: Some(1), ..usual }.into())
+        .taking(2.6)
+        .showing(confirmed),
+        by(Method::StaterightLiveness("commit"), "stateright-liveness", "Stateright's checker confirms the time to a leader", empty_ballot(usual).into())
+        .taking(3.0)
+        .showing(confirmed),
+    ]
 }
 
 /// The log as real nodes run it, with 1 or 2 clients.
-fn with_clients() -> Vec<Line> {
+fn with_clients() -> Instances {
+    let mut slow_links = scenario(Reads).clients(&["w"]);
+    slow_links.clients.keep_alives = true;
+    itertools::concat([
+        shared::LINEARIZABLE.shown_by([
+            shared::reads().taking(11.0),
+            shared::two_reads().taking(5.1),
+            shared::two_writers().taking(0.3),
+            shared::retries().taking(1.7),
+            search(
+                "slow-links",
+                "a candidate gets a keep-alive for a promise that has a chosen value",
+                slow_links,
+            )
+            .taking(0.2),
+            shared::late_retries().taking(0.8),
+            shared::stranger().taking(0.1),
+            shared::eviction().taking(0.3),
+            shared::evicted_retry().taking(0.1),
+            shared::new_session().taking(1.2),
+            shared::snapshots().taking(3.9),
+            shared::two_snapshots().taking(0.1),
+            shared::unsynced_snapshots().taking(1.0),
+            shared::transfer().taking(0.6),
+        ]),
+        shared::SERVED.shown_by([
+            shared::live_snapshots().taking(0.8),
+            shared::live_transfer().taking(0.6),
+        ]),
+        vec![shared::late_messages().taking(0.3)],
+    ])
+}
+
+fn as_in_the_paper() -> Instances {
+    let usual = Size::default();
+    Sentence::holds(
+        "Without the options of real nodes, it is safe with 5 ballots and 1 slot, with 4 ballots and a \
+         batch of 2 commands, or with 5 servers.",
+    ).further().shown_by([
+        alone("five-ballots", "servers campaign again, with votes from their own earlier ballots", one_slot(Size { ballots: 5, ..usual })).taking(4.8),
+        alone("overlapping-batch", "server 1 campaigns again, with a vote for the first slot of another leader's batch",
+            Size { rounds: true, ballots: 4, commands: 3, slots: Some(2), one_batch: true, ..usual }).taking(1.0),
+        alone("five-acceptors", "a quorum needs more than one other server", Size { servers: 5, ballots: 1, commands: 1, ..usual }).taking(0.7),
+    ])
+}
+
+fn as_deployed() -> Instances {
+    let mut deaf = empty_ballot(deployed());
+    deaf.faults.deaf = Some(1);
+    let lossy_snapshots = || scenario(Snapshots).lost_writes(LostWrites::Lazy);
+    itertools::concat([
+        Sentence::holds("As real nodes run it, it passes with lost disk writes, and with a server that cannot receive.").further().shown_by([
+            alone("lost-votes", "a later leader is elected without the server that has lost a vote",
+                losing(LostWrites::Lazy, one_slot(Size { commands: 3, ..deployed() }))).taking(1.9),
+            alone("lost-commits", "a follower commits the votes that it shares with a new leader, and then crashes",
+                losing(LostWrites::Lazy, Size { servers: 2, ballots: 2, commands: 1, ..deployed() })).taking(0.2),
+            // The leader needs a read's heartbeats to notice that the follower lags.
+            search("lost-snapshot-after-read", "a follower installs a snapshot, and then crashes",
+                lossy_snapshots().clients(&["wr"]).owners(&[1]).live()).taking(4.0),
+            search("fetched-snapshot", "a candidate fetches an acceptor's snapshot, and the acceptor crashes", lossy_snapshots().clients(&["w"])).taking(0.4),
+            alone("deaf-ballot", "a leader that cannot receive must step down", deaf).taking(0.1),
+        ]),
+        shared::few_servers(),
+        shared::broken_links(Size { ballots: 2, commands: 0, ..deployed() }),
+    ])
+}
+
+fn random() -> Instances {
+    let five_servers = Size {
+        servers: 5,
+        ..deployed()
+    };
+    shared::RANDOM.shown_by([
+        delays(deadline("log", 650), five_servers.into()).taking(2.0),
+        slow_disks(deadline("log", 9000), deployed().into()).taking(2.0),
+        shared::walks(),
+    ])
+}
+
+fn in_ci() -> Instances {
+    let usual = Size::default();
     vec![
-        Line::holds(
-            "As real nodes run it, replies are linearizable. Separate checks cover reads, retries, \
-                 sessions, snapshots and leadership transfers, with at most 1 election.",
-            [
-                ROWS.search(scenarios::READS, 11.0),
-                ROWS.search(scenarios::TWO_READS, 5.1),
-                ROWS.search(scenarios::TWO_WRITERS, 0.3),
-                ROWS.search(scenarios::RETRIES, 1.7),
-                ROWS.search(scenarios::SLOW_LINKS, 0.2),
-                ROWS.search(scenarios::LATE_RETRIES, 0.8),
-                ROWS.search(scenarios::STRANGER, 0.1),
-                ROWS.search(scenarios::EVICTION, 0.3),
-                ROWS.search(scenarios::EVICTED_RETRY, 0.1),
-                ROWS.search(scenarios::NEW_SESSION, 1.2),
-                ROWS.search(scenarios::SNAPSHOTS, 3.9),
-                ROWS.search(scenarios::TWO_SNAPSHOTS, 0.1),
-                ROWS.search(scenarios::UNSYNCED_SNAPSHOTS, 1.0),
-                ROWS.search(scenarios::TRANSFER, 0.6),
-            ],
+        alone(
+            "four-ballots-lost-votes",
+            "a server campaigns again after it has lost a vote",
+            losing(
+                LostWrites::Lazy,
+                one_slot(Size {
+                    ballots: 4,
+                    commands: 3,
+                    ..usual
+                }),
+            ),
         ),
-        Line::holds(
-            "After a snapshot, or a transfer to a server that is down, a client is served within \
-                 {time}.",
-            [
-                ROWS.search(scenarios::LIVE_SNAPSHOTS, 0.8),
-                ROWS.search(scenarios::LIVE_TRANSFER, 0.6),
-            ],
-        ),
-        Line::holds(
-            "It is safe if its very first messages arrive again after a snapshot.",
-            [ROWS.search(scenarios::LATE_MESSAGES, 0.3)],
+        alone(
+            "any-ballots",
+            "one slot, in any number of ballots",
+            Size {
+                any_ballots: true,
+                slots: Some(1),
+                ..usual
+            },
         ),
     ]
 }
 
-fn at_other_sizes() -> Vec<Line> {
-    let mut random = ROWS.samples(sampled_lines(), 2.0);
-    random.push(ROWS.by(Method::Walks, "", 6.5));
+fn deep_sizes() -> Instances {
+    let usual = Size::default();
+    let mut four_servers = Size {
+        servers: 4,
+        slots: Some(1),
+        early_timers: true,
+        ..empty_ballot(usual)
+    };
+    four_servers.settings.check_quorum = true;
+    four_servers.settings.heartbeat_milliseconds = 600;
     vec![
-        Line::holds(
-            "Without the options of real nodes, it is safe with 5 ballots and 1 slot, with 4 \
-                 ballots and a batch of 2 commands, or with 5 servers.",
-            [
-                ROWS.search(sizes::FIVE_BALLOTS, 4.8),
-                ROWS.search(sizes::OVERLAPPING_BATCH, 1.0),
-                ROWS.search(sizes::FIVE_ACCEPTORS, 0.7),
-            ],
+        by(
+            Method::StaterightLiveness("apply"),
+            "stateright-command",
+            "Stateright's checker confirms the time to apply a command",
+            empty_ballot(usual).into(),
         ),
-        Line::holds(
-            "As real nodes run it, it passes with lost disk writes, and with a server that \
-                 cannot receive.",
-            [
-                ROWS.search(sizes::LOST_VOTES, 1.9),
-                ROWS.search(sizes::LOST_COMMITS, 0.2),
-                ROWS.search(scenarios::LOST_SNAPSHOT_AFTER_READ, 4.0),
-                ROWS.search(scenarios::FETCHED_SNAPSHOT, 0.4),
-                ROWS.search(sizes::DEAF_BALLOT, 0.1),
-            ],
+        shared::late_safety(),
+        alone(
+            "deployed-command",
+            "liveness with a command and a change of leader, with the nodes' options",
+            Size {
+                ballots: 2,
+                commands: 1,
+                ..deployed()
+            },
         ),
-        Line::holds(
-            "With 1 or 2 servers and lost writes, it is safe and live.",
-            [
-                ROWS.search(sizes::SOLE_VOTER, 0.1),
-                ROWS.search(sizes::TWO_DEPLOYED_SERVERS, 0.6),
-            ],
+        alone(
+            "deployed-four-ballots",
+            "a server with the nodes' options campaigns again after it has lost a vote",
+            losing(
+                LostWrites::Lazy,
+                one_slot(Size {
+                    ballots: 4,
+                    commands: 3,
+                    ..deployed()
+                }),
+            ),
         ),
-        Line::holds(
-            "As real nodes run it, it keeps a leader if any one link stays broken.",
-            ROWS.searches(&sizes::BROKEN_BALLOTS, 0.2),
+        alone(
+            "deployed-heartbeats",
+            "heartbeats during faults, with the nodes' options",
+            one_slot(Size {
+                ballots: 2,
+                early_timers: true,
+                ..deployed()
+            }),
         ),
-        ROWS.pairs(&pairs::OF_MULTI_PAXOS),
-        Line::new(
-            '≈',
-            "Random runs, which are no proof, pass with more servers and slow links.",
-            random,
+        alone(
+            "unsynced-promises",
+            "a crash may precede any sync",
+            losing(
+                LostWrites::All,
+                Size {
+                    ballots: 2,
+                    slots: Some(1),
+                    ..usual
+                },
+            ),
+        ),
+        alone(
+            "five-ballots-longer-logs",
+            "five ballots without a bound on the logs",
+            Size {
+                rounds: true,
+                ballots: 5,
+                ..usual
+            },
+        ),
+        alone(
+            "four-acceptors",
+            "one response does not give a leader its quorum, as it does among three servers",
+            four_servers,
         ),
     ]
-}
-
-fn nightly() -> Vec<Row> {
-    let mut rows = ROWS.deep_liveness();
-    rows.extend(ROWS.searches(sizes::DEEP_MULTI_PAXOS.nightly, 0.0));
-    rows.extend(ROWS.searches(&sizes::DEEP_BROKEN_LINKS, 0.0));
-    rows.extend(ROWS.searches(scenarios::DEEP, 0.0));
-    rows.retain(|row| !row.flags.contains("--scenario=membership"));
-    rows
-}
-
-pub fn sampled_lines() -> Vec<SampledLine> {
-    SampledLine::all(
-        &listed(Purpose::Sample, delays::multi_paxos()),
-        &[650, 9000],
-    )
 }

@@ -1,7 +1,12 @@
-//! The flags of the model of Multi-Paxos.
+//! The parameters of the model of Multi-Paxos. Each is a flag of the command line.
+
+use std::sync::LazyLock;
 
 use clap::Parser;
+use quorate::multi_paxos::Rules;
+use quorate_actors::family::words::counted;
 use quorate_actors::faults::Faults;
+use quorate_actors::logs::{Bounds, LogSize};
 use quorate_actors::settings::LogSettings;
 use serde::Serialize;
 
@@ -48,4 +53,72 @@ pub struct Size {
     #[command(flatten)]
     #[serde(flatten)]
     pub faults: Faults,
+}
+
+impl Default for Size {
+    fn default() -> Self {
+        static WITHOUT_FLAGS: LazyLock<Size> = LazyLock::new(|| Size::parse_from(["model"]));
+        *WITHOUT_FLAGS
+    }
+}
+
+impl LogSize for Size {
+    type Rules = dyn Rules;
+
+    fn bounds(&self) -> Bounds {
+        Bounds {
+            servers: self.servers,
+            round: "ballot",
+            rounds: self.ballots,
+            is_any: self.any_ballots,
+            by_rounds: self.rounds,
+            commands: self.commands,
+            is_one_slot: self.slots == Some(1),
+            early_timers: self.early_timers,
+            early_safety: self.early_safety,
+            settings: self.settings,
+            faults: self.faults,
+        }
+    }
+
+    fn set_bounds(&mut self, bounds: Bounds) {
+        self.servers = bounds.servers;
+        self.ballots = bounds.rounds;
+        self.any_ballots = bounds.is_any;
+        self.rounds = bounds.by_rounds;
+        self.commands = bounds.commands;
+        if bounds.is_one_slot {
+            self.slots = Some(1);
+        }
+        self.early_timers = bounds.early_timers;
+        self.early_safety = bounds.early_safety;
+        self.settings = bounds.settings;
+        self.faults = bounds.faults;
+    }
+
+    fn in_words(&self) -> String {
+        let bounds = self.bounds();
+        let mut words = bounds.servers_and_rounds();
+        if let Some(slots) = self.slots {
+            words += &format!(", {}", counted(slots, "slot"));
+        }
+        words += &format!(", {}", counted(self.commands, "command"));
+        if self.one_batch {
+            words += ", all but the first in one request";
+        }
+        if self.early_timers {
+            words += ", heartbeats during faults";
+        }
+        words + &bounds.options() + &bounds.faults()
+    }
+
+    fn assumptions(&self) -> Vec<String> {
+        let batch = "server 2 gets all commands but the first in one request";
+        Vec::from_iter(self.one_batch.then(|| batch.to_owned()))
+    }
+
+    fn shorten_logs(&self, smaller: &mut Bounds) {
+        smaller.commands = self.commands.min(3);
+        smaller.is_one_slot = true;
+    }
 }

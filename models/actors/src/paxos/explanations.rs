@@ -3,7 +3,6 @@
 use itertools::Itertools;
 use quorate::protocol::ProcessId;
 use quorate_actors::adapter::{Node, names};
-use quorate_actors::shown;
 use quorate_checker::ModelCheck;
 use stateright::actor::ActorModel;
 
@@ -16,7 +15,7 @@ pub(super) fn with_explanations(model: ActorModel<Node<Paxos>, (), Chosen>) -> U
         .actor_names(names.clone())
         .show_actors(move |_, state, _| {
             let name = |process: ProcessId| names[process.index()].clone();
-            state.map_or_else(Vec::new, |state| shown::paxos::facts(&name, state))
+            state.map_or_else(Vec::new, |state| super::view::facts(&name, state))
         })
         .show_history(|chosen| {
             chosen

@@ -2,14 +2,16 @@
 
 use quorate::paxos::{Durable, Message, Output};
 use quorate::protocol::Input;
+use quorate_actors::assertions::Step;
+use quorate_actors::family::features::{self, raise};
+use quorate_actors::family::pairs::Least;
+use quorate_actors::faults::LostWrites;
 
-use super::raise;
-use crate::assertions::Step;
-use crate::paxos::Paxos;
+use super::{Paxos, QuorumSizes, Size};
 
-type Feature = super::Feature<Paxos, Needs>;
+type Feature = features::Feature<Paxos, Needs>;
 
-pub(crate) fn all() -> Vec<Feature> {
+pub fn all() -> Vec<Feature> {
     vec![
         Feature::new("rivals", |it| raise(&mut it.proposers, 2)).shown_by(
             "an acceptor reports its vote to a rival",
@@ -28,7 +30,7 @@ pub(crate) fn all() -> Vec<Feature> {
     ]
 }
 
-pub(crate) struct Needs {
+pub struct Needs {
     proposers: u8,
     ballots: u8,
     has_early_timers: bool,
@@ -50,29 +52,30 @@ impl Default for Needs {
     }
 }
 
-impl super::Needs for Needs {
-    fn flags(&self) -> Option<String> {
-        let acceptors = match (self.has_small_phase_1, self.has_small_phase_2) {
-            // Such quorums would not intersect.
-            (true, true) => return None,
-            (true, false) => "--acceptors=2 --quorums=1,2",
-            (false, true) => "--acceptors=2 --quorums=2,1",
-            (false, false) => "--acceptors=2",
-        };
-        let mut flags = format!(
-            "--proposers={} --ballots={} {acceptors}",
-            self.proposers, self.ballots
-        );
-        if self.has_early_timers {
-            flags += " --early-timers";
-        }
-        let disks = if self.loses_all { "all" } else { "none" };
-        Some(format!("{flags} --lost-writes={disks}"))
-    }
-
-    fn seconds(&self) -> f32 {
-        0.1 * f32::from(self.proposers * self.ballots)
-    }
+/// The least size that meets `needs`.
+pub fn least(needs: &Needs) -> Option<Least<Size>> {
+    let quorums = match (needs.has_small_phase_1, needs.has_small_phase_2) {
+        // Such quorums would not intersect.
+        (true, true) => return None,
+        (true, false) => Some(QuorumSizes::new(1, 2)),
+        (false, true) => Some(QuorumSizes::new(2, 1)),
+        (false, false) => None,
+    };
+    let size = Size {
+        proposers: needs.proposers,
+        acceptors: 2,
+        quorums,
+        ballots: needs.ballots,
+        early_timers: needs.has_early_timers,
+        lost_writes: needs.loses_all.then_some(LostWrites::All),
+        ..Size::default()
+    };
+    Some(Least {
+        size,
+        seconds: 0.1 * f32::from(needs.proposers * needs.ballots),
+        // With small quorums, a second value is often chosen only after stabilisation.
+        has_late_safety: quorums.is_some(),
+    })
 }
 
 fn reports_to_a_rival(step: &Step<'_, Paxos>) -> bool {

@@ -1,6 +1,11 @@
-//! The flags of the model of Paxos.
+//! The parameters of the model of Paxos. Each is a flag of the command line.
+
+use std::sync::LazyLock;
 
 use clap::Parser;
+use quorate::paxos::Rules;
+use quorate_actors::family::ModelSize;
+use quorate_actors::family::words::{counted, disks};
 use quorate_actors::faults::{Disks, parse_disks};
 use quorate_actors::settings::PaxosSettings;
 use serde::Serialize;
@@ -52,4 +57,79 @@ pub struct Size {
 
 fn is_one(number: &u8) -> bool {
     *number == 1
+}
+
+impl Default for Size {
+    fn default() -> Self {
+        static WITHOUT_FLAGS: LazyLock<Size> = LazyLock::new(|| Size::parse_from(["model"]));
+        *WITHOUT_FLAGS
+    }
+}
+
+impl Size {
+    pub(super) fn validate(&self) -> Result<(), String> {
+        if self.quorums.is_some_and(|it| it.largest() > self.acceptors) {
+            return Err("--quorums exceeds --acceptors".to_owned());
+        }
+        Ok(())
+    }
+}
+
+impl ModelSize for Size {
+    type Rules = dyn Rules;
+
+    fn in_words(&self) -> String {
+        let proposers = counted(self.proposers, "proposer");
+        let ballots = counted(self.ballots, "ballot");
+        let mut words = format!("{proposers} with {ballots} each, {}", self.processes());
+        if self.learners > 1 {
+            words += &format!(", {} learners", self.learners);
+        }
+        if self.more_requests {
+            words += ", reads and second proposals";
+        }
+        words + disks(self.lost_writes)
+    }
+
+    fn processes(&self) -> String {
+        let mut words = counted(self.acceptors, "acceptor");
+        if let Some(sizes) = self.quorums {
+            words += &format!(
+                ", quorums of {} in phase 1 and {} in phase 2",
+                sizes.phase_1, sizes.phase_2
+            );
+        }
+        words
+    }
+
+    fn disks(&self) -> Disks {
+        self.lost_writes
+    }
+
+    fn set_disks(&mut self, disks: Disks) {
+        self.lost_writes = disks;
+    }
+
+    fn set_early_safety(&mut self, early_safety: bool) {
+        self.early_safety = early_safety;
+    }
+
+    /// One ballot, and two ballots with fewer acceptors.
+    fn smaller(&self, is_variant: bool) -> Vec<Self> {
+        let with_at_most = |acceptors_max: u8, ballots: u8| {
+            let acceptors_max = if is_variant { u8::MAX } else { acceptors_max };
+            Self {
+                proposers: self.proposers.min(2),
+                acceptors: self.acceptors.min(acceptors_max),
+                ballots,
+                ..*self
+            }
+        };
+        let needed = self.quorums.map_or(0, |it| it.largest());
+        let mut sizes = vec![with_at_most(needed.max(3), 1)];
+        if self.ballots > 1 && self.quorums.is_none() {
+            sizes.push(with_at_most(2, 2));
+        }
+        sizes
+    }
 }

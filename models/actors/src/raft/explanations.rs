@@ -6,7 +6,6 @@ use itertools::Itertools;
 use quorate::raft::{Log, Term};
 use quorate_actors::adapter::{Node, names};
 use quorate_actors::alarms::{self, NO_ALARM};
-use quorate_actors::shown;
 use quorate_checker::ModelCheck;
 use stateright::actor::{ActorModel, Id};
 
@@ -110,7 +109,7 @@ pub(super) fn with_explanations(
     let names = names(&model.actors);
     ModelCheck::erased(model)
         .actor_names(names)
-        .show_actors(shown::raft::of_actor)
+        .show_actors(super::view::of_actor)
         .describe_history(History::conflicts)
         .describe_run("Leader Completeness", |servers, histories| {
             let mut lines = Vec::new();

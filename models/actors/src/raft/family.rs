@@ -1,134 +1,69 @@
-//! Declares Raft.
+//! Gives the models of Raft to the command line and the Explorer.
 
 use std::time::Duration;
 
+use quorate::raft::Rules;
+use quorate_actors::family::sampling::{has_leader, with_delays};
+use quorate_actors::family::{self, Examples};
+use quorate_actors::logs::instances::LogInstance;
+use quorate_actors::logs::{LogFamily, LogModel, Mutants};
+use quorate_actors::mutants::Code;
+use quorate_actors::service::{self, Name, Versioned};
+use quorate_actors::spawn::{Addresses, Cluster};
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{Purpose, UsageError};
+use quorate_checker::presentation::Presentation;
 
-use super::logs::bounds::Bounds;
-use super::logs::{self, LogSize, ServiceMutants};
-use crate::mutants::{self, delays, scenarios, walks};
-use crate::raft as model;
-use crate::sampling::{has_leader, with_delays};
-use crate::selection::choice::{Choice, listed};
-use crate::selection::declaration::{Addresses, Declaration, Examples, Names, by_default};
-use crate::selection::words::counted;
-use crate::service::Name;
-use crate::spawn::Cluster;
+use super::{Raft, Size, instances, mutants};
 
-mod checks;
+/// The models of Raft, by itself and with clients.
+pub type RaftFamily = LogFamily<Size>;
 
-pub static DECLARATION: Declaration = Declaration {
-    names: Names {
-        report: "raft",
-        command: checks::ROWS.0,
-        heading: "Raft",
-        variant: "A variant of Raft",
-    },
-    summary: "a replicated log, with snapshots, reads, sessions and membership changes",
-    notation: "2.3 is the entry of term 2 at index 3, and [2:1] is a log with command 1 from term 2",
-    examples: Examples {
+impl LogModel for Size {
+    type Protocol = Raft;
+    type Service = service::Raft<Versioned>;
+
+    const NAME: &'static str = "raft";
+    const SUMMARY: &'static str =
+        "a replicated log, with snapshots, reads, sessions and membership changes";
+    const NOTATION: &'static str =
+        "2.3 is the entry of term 2 at index 3, and [2:1] is a log with command 1 from term 2";
+    const EXAMPLES: Examples = Examples {
         small: "--terms 1 --commands 0",
         mutant: "votes-twice",
         further: "--broken-links 1-3",
         further_fails: true,
-    },
-    flags: logs::flags::<model::Size>,
-    common_flags: &[
-        "servers",
-        "terms",
-        "commands",
-        "deployed",
-        "broken-links",
-        "scenario",
-    ],
-    size: logs::size::<model::Size>,
-    mutants: || {
-        let all = [
-            listed(Purpose::Check, mutants::raft()),
-            listed(Purpose::Check, scenarios::raft()),
-            listed(Purpose::Simulate, walks::raft()),
-            listed(Purpose::Sample, delays::raft()),
-        ];
-        all.concat()
-    },
-    checks: checks::all,
-    sampled_lines: checks::sampled_lines,
-    draw: Some(|seed, servers, choice| logs::draw(seed, servers, choice, walks::all_of_raft())),
-};
-
-impl Default for model::Size {
-    fn default() -> Self {
-        by_default()
-    }
-}
-
-impl LogSize for model::Size {
-    type Service = scenarios::Raft;
-
+    };
     const FULLEST: Name = Name::Membership;
+    const MUTANTS: Mutants<Self> = Mutants {
+        without_clients: mutants::without_clients,
+        with_clients: mutants::with_clients,
+        only_in_walks: mutants::only_in_walks,
+        for_walks: mutants::for_walks,
+    };
 
-    fn adapt(&mut self, choice: &Choice) {
-        self.early_safety = choice.early_safety;
+    fn instances() -> Vec<LogInstance<Self>> {
+        instances::ALL.clone()
     }
 
-    fn bounds(&self) -> Bounds {
-        Bounds {
-            servers: self.servers,
-            round: "term",
-            rounds: self.terms,
-            is_any: self.any_terms,
-            by_rounds: self.rounds,
-            commands: self.commands,
-            is_one_slot: false,
-            settings: self.settings,
-            faults: self.faults,
-        }
+    fn presentation() -> Presentation {
+        let size = " without extensions such as Pre-Vote, with 3 servers and short logs";
+        family::presentation("Raft", size)
     }
 
-    fn in_words(&self) -> String {
-        let bounds = self.bounds();
-        let mut words = bounds.servers_and_rounds();
-        if let Some(entries) = self.entries {
-            words += &format!(", logs of length {entries}");
-        }
-        words += &format!(", {}", counted(self.commands, "command"));
-        if self.early_timers {
-            words += ", heartbeats during faults";
-        }
-        if self.single_entries {
-            words += ", 1 entry per message";
-        }
-        words += &bounds.options();
-        if self.stored_commits {
-            words += ", each commit written to disk";
-        }
-        words + &bounds.faults()
-    }
-
-    fn shorten_logs(&self, smaller: &mut Bounds) {
-        (smaller.rounds, smaller.commands) = (2, 0);
-    }
-
-    fn model(
-        self,
-        choice: &Choice,
-        sync: Option<Duration>,
-    ) -> Result<Box<dyn AnyModel>, UsageError> {
-        let check = model::check(self, choice.code([mutants::raft(), delays::raft()])?);
-        Ok(match sync {
-            Some(sync) => with_delays(check.liveness(has_leader(self.servers, model::leads)), sync),
+    fn check(self, code: Code<Raft, dyn Rules>, sync: Option<Duration>) -> Box<dyn AnyModel> {
+        let check = super::check(self, code);
+        match sync {
+            Some(sync) => with_delays(check.liveness(has_leader(self.servers, super::leads)), sync),
             None => Box::new(check),
-        })
+        }
     }
 
-    fn spawn(self, choice: &Choice, addresses: Addresses<'_>) -> Result<Cluster, UsageError> {
-        let model = model::model(self, choice.code([mutants::raft(), delays::raft()])?);
-        Cluster::new(&model, &addresses(model.actors.len()).map_err(UsageError)?)
-            .map_err(UsageError)
-    }
-
-    fn mutants_of_scenarios() -> ServiceMutants<Self::Service> {
-        scenarios::raft()
+    fn cluster(
+        self,
+        code: Code<Raft, dyn Rules>,
+        addresses: Addresses<'_>,
+    ) -> Result<Cluster, String> {
+        let model = super::model(self, code);
+        Cluster::new(&model, &addresses(model.actors.len())?)
     }
 }

@@ -69,13 +69,18 @@ pub use machine::Machine;
 pub use participant::Participant;
 pub use scenario::{Name, Scenario, ScenarioError};
 
-pub(crate) use log_invariants::LogInvariants;
-pub(crate) use logs::Log;
-pub(crate) use machine::{Replicated, Tagged};
+// These are public for copies of the models, and may change in any release.
+#[doc(hidden)]
+pub use {
+    log_invariants::LogInvariants,
+    logs::Log,
+    machine::{Replicated, Tagged},
+    versioned::Versioned,
+    view::View,
+};
+
 pub(crate) use state::{Message, State, Timer};
-pub(crate) use versioned::Versioned;
-pub(crate) use view::View;
-pub(crate) use walks::{OPERATIONS, for_walks};
+pub(crate) use walks::{OPERATIONS, draw, for_walks};
 
 use batcher::Batcher;
 use client::Client;

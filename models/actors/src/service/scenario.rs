@@ -255,7 +255,7 @@ impl Scenario {
         self.all_servers() > 3 && self.walk.is_none()
     }
 
-    pub(super) fn validate(&self, can_change_members: bool) -> Result<(), ScenarioError> {
+    pub(crate) fn validate(&self, can_change_members: bool) -> Result<(), ScenarioError> {
         if !(1..=9).contains(&self.servers) {
             return Err(ScenarioError::Servers(self.servers));
         }
@@ -334,6 +334,9 @@ impl Scenario {
         }
         if self.scripts.len() > CLIENTS_MAX {
             return Err(ScenarioError::Clients(self.scripts.len()));
+        }
+        if self.stranger && self.scripts.is_empty() {
+            return Err(ScenarioError::NoSession);
         }
         let has_pairs = self.scripts.len() > 1 && self.scripts.iter().all_equal();
         if self.batches && !has_pairs && self.walk.is_none() {

@@ -30,7 +30,7 @@ pub fn request<L: Log>(
     // No script reaches the last ticket of client 1. That client gets the response, and ignores it.
     let origin = Origin {
         client: identity(first_ticket(2) - 1),
-        session: *sessions.first().ok_or(ScenarioError::NoSession)?,
+        session: sessions[0],
         sequence: 1,
     };
     let proposal = Proposal::Command {

@@ -14,6 +14,7 @@ use quorate::replicated_log::{
 use super::machine::{Audited, Entry, Machine, Replicated, membership_in, ticket_of};
 
 #[derive_where(Clone, Debug)]
+#[doc(hidden)]
 pub struct View<'a, M: Machine> {
     pub id: ProcessId,
     pub term: Term,

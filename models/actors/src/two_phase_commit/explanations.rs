@@ -2,7 +2,6 @@
 
 use quorate::two_phase_commit::{Decision, State, Status};
 use quorate_actors::adapter::{Node, names};
-use quorate_actors::shown;
 use quorate_checker::{ModelCheck, Running};
 use stateright::actor::{ActorModel, Id};
 
@@ -16,7 +15,7 @@ pub(super) fn with_explanations(
     let names = names(&model.actors);
     let mut check = ModelCheck::erased(model)
         .actor_names(names)
-        .show_actors(|_, state, _| state.map_or_else(Vec::new, shown::two_phase_commit::facts))
+        .show_actors(|_, state, _| state.map_or_else(Vec::new, super::view::facts))
         .show_history(in_words)
         .describe_history(move |history| conflicts(size, history))
         .describe_violation("nobody stays in doubt", in_doubt)

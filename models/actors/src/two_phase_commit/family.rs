@@ -1,133 +1,119 @@
-//! Declares two-phase commit.
+//! Gives the model of two-phase commit to the command line and the Explorer.
 
-use std::time::Duration;
-
-use clap::{ArgMatches, Args, FromArgMatches};
+use clap::Command;
+use quorate::two_phase_commit::Rules;
+use quorate_actors::family::sampling::with_delays;
+use quorate_actors::family::{self, Examples};
+use quorate_actors::mutants::{Code, code, summaries};
+use quorate_actors::spawn::{Addresses, Cluster, Spawn};
 use quorate_checker::check::AnyModel;
-use quorate_checker::entry::{Purpose, UsageError};
-use serde_json::{Value, json};
-
-use crate::features;
-use crate::mutants::{self, delays};
-use crate::sampling::with_delays;
-use crate::selection::choice::{Choice, listed};
-use crate::selection::declaration::{
-    Addresses, Declaration, Examples, Names, Size, by_default, lowering, names_of,
+use quorate_checker::entry::{
+    Example, Family, Label, MutantSummary, Purpose, Searches, Selection, UsageError,
 };
-use crate::selection::words::{counted, disks};
-use crate::spawn::Cluster;
-use crate::two_phase_commit as model;
+use quorate_checker::instances::Instance;
+use quorate_checker::presentation::Presentation;
 
-mod checks;
+use super::{BLOCKS_WITH_ALL, Size, TwoPhaseCommit, features, instances, mutants};
 
-pub static DECLARATION: Declaration = Declaration {
-    names: Names {
-        report: "two-phase-commit",
-        command: checks::ROWS.0,
-        heading: "Two-phase commit",
-        variant: "A variant of two-phase commit",
-    },
-    summary: "atomic commit with presumed abort",
-    notation: "t1.2 is the second transaction since the coordinator's first start",
-    examples: Examples {
-        small: "--participants 2",
-        mutant: "presumes-nothing",
-        further: "--participants 2 --engine stateright",
-        further_fails: false,
-    },
-    flags: model::Size::augment_args,
-    common_flags: &["participants", "transactions"],
-    size,
-    mutants: || {
-        let checked = listed(Purpose::Check, mutants::two_phase_commit());
-        [checked, listed(Purpose::Sample, delays::two_phase_commit())].concat()
-    },
-    checks: checks::all,
-    sampled_lines: checks::sampled_lines,
-    draw: None,
+type Parameters = family::Parameters<Size>;
+
+const NOTATION: &str = "t1.2 is the second transaction since the coordinator's first start";
+
+const EXAMPLES: Examples = Examples {
+    small: "--participants 2",
+    mutant: "presumes-nothing",
+    further: "--participants 2 --engine stateright",
+    further_fails: false,
 };
 
-impl Default for model::Size {
-    fn default() -> Self {
-        by_default()
+/// The models of two-phase commit.
+#[derive(Clone, Copy, Debug)]
+pub struct TwoPhaseCommitFamily;
+
+impl Family for TwoPhaseCommitFamily {
+    type Parameters = Parameters;
+    const NAME: &'static str = "two-phase-commit";
+    const SUMMARY: &'static str = "atomic commit with presumed abort";
+
+    fn instances() -> Vec<Instance<Parameters>> {
+        instances::ALL.clone()
+    }
+
+    fn validate(parameters: &Parameters) -> Result<(), String> {
+        parameters.given.validate()?;
+        parameters.validate(&features::all())
+    }
+
+    fn model(parameters: &Parameters) -> Box<dyn AnyModel> {
+        build(parameters, parameters.code())
+    }
+
+    fn mutants() -> Vec<MutantSummary> {
+        summaries(Self::NAME, &mutants::all())
+    }
+
+    fn mutant(parameters: &Parameters, name: &str) -> Result<Box<dyn AnyModel>, UsageError> {
+        Ok(build(parameters, code(mutants::all(), Some(name))?))
+    }
+
+    fn presentation() -> Presentation {
+        let size = ", with 5 participants and 1 restart of the coordinator";
+        let mut presentation = family::presentation("Two-phase commit", size);
+        presentation.alias = Some("2pc");
+        presentation
+    }
+
+    fn describe(parameters: &Parameters, _: Purpose, label: &mut Label) {
+        parameters.describe(label, NOTATION, super::assertions());
+    }
+
+    fn offered_flags(purpose: Purpose, command: Command) -> Command {
+        let common = ["participants", "transactions"];
+        family::offered_flags::<Size>(purpose, command, &common)
+    }
+
+    fn select(
+        instance: Parameters,
+        selection: &Selection,
+        purpose: Purpose,
+    ) -> Result<Parameters, UsageError> {
+        instance.select(selection, purpose)
+    }
+
+    fn searches(parameters: &Parameters, has_own_engine: bool) -> Searches<Parameters> {
+        parameters.searches(has_own_engine)
+    }
+
+    fn examples(purpose: Purpose) -> Vec<Example> {
+        EXAMPLES.of(purpose)
     }
 }
 
-fn size(matches: &ArgMatches, choice: &Choice) -> Result<Box<dyn Size>, UsageError> {
-    let mut size = model::Size::from_arg_matches(matches)?;
-    size.early_safety = choice.early_safety;
-    if size.later_transaction && size.restarts == 0 {
-        return Err(UsageError("--later-transaction needs a restart".to_owned()));
+fn build(parameters: &Parameters, code: Code<TwoPhaseCommit, dyn Rules>) -> Box<dyn AnyModel> {
+    let size = parameters.size();
+    let mut check = super::check(size, parameters.demanding(code, &features::all()));
+    let Some(sync) = parameters.sampled_sync() else {
+        return Box::new(check);
+    };
+    // This goal is false only after particular faults. A sample without those would be undecided.
+    if size.cooperative {
+        check = check.skip([BLOCKS_WITH_ALL]);
     }
-    Ok(Box::new(size))
+    with_delays(check, sync)
 }
 
-fn code(
-    choice: &Choice,
-) -> Result<mutants::Code<model::TwoPhaseCommit, dyn quorate::two_phase_commit::Rules>, UsageError>
-{
-    let code = choice.code([mutants::two_phase_commit(), delays::two_phase_commit()])?;
-    choice.demanding(code, &features::two_phase_commit::all())
-}
-
-impl Size for model::Size {
-    fn parameters(&self) -> Value {
-        json!(self)
-    }
-
-    fn bounds(&self) -> String {
-        let restarts = counted(self.restarts, "restart");
-        let mut words = format!("{}, {restarts} of the coordinator", self.processes());
-        if self.transactions > 1 {
-            words += &format!(", {} transactions", self.transactions);
-        }
-        if self.later_transaction {
-            words += ", 1 more transaction after a restart";
-        }
-        if self.cooperative {
-            words += ", cooperative termination";
-        }
-        words + disks(self.lost_writes)
-    }
-
-    fn processes(&self) -> String {
-        counted(self.participants, "participant")
-    }
-
-    fn assertions(&self) -> Vec<&'static str> {
-        names_of(model::assertions())
-    }
-
-    fn smaller(&self, _is_variant: bool) -> Vec<String> {
-        let most = match (self.transactions, self.restarts, self.cooperative) {
-            (1, ..=1, false) => 5,
-            (1, ..) => 4,
-            _ => 2,
+impl Spawn for TwoPhaseCommitFamily {
+    fn cluster(
+        parameters: &Parameters,
+        mutant: Option<&str>,
+        addresses: Addresses<'_>,
+    ) -> Result<Cluster, String> {
+        parameters.refuse_features()?;
+        let code = match mutant {
+            Some(_) => code(mutants::all(), mutant).map_err(|error| error.0)?,
+            None => parameters.code(),
         };
-        let participants = self.participants;
-        vec![lowering(
-            "participants",
-            participants,
-            participants.min(most),
-        )]
-    }
-
-    fn check(&self, choice: &Choice) -> Result<Box<dyn AnyModel>, UsageError> {
-        Ok(Box::new(model::check(*self, code(choice)?)))
-    }
-
-    fn sampled(&self, choice: &Choice, sync: Duration) -> Result<Box<dyn AnyModel>, UsageError> {
-        let mut check = model::check(*self, code(choice)?);
-        // This goal is false only after particular faults. A sample without those would be undecided.
-        if self.cooperative {
-            check = check.skip([model::BLOCKS_WITH_ALL]);
-        }
-        Ok(with_delays(check, sync))
-    }
-
-    fn cluster(&self, choice: &Choice, addresses: Addresses<'_>) -> Result<Cluster, UsageError> {
-        let model = model::model(*self, code(choice)?);
-        Cluster::new(&model, &addresses(model.actors.len()).map_err(UsageError)?)
-            .map_err(UsageError)
+        let model = super::model(parameters.given, code);
+        Cluster::new(&model, &addresses(model.actors.len())?)
     }
 }

@@ -1,14 +1,16 @@
 //! The features of two-phase commit.
 
 use quorate::two_phase_commit::{COORDINATOR, Message, State};
+use quorate_actors::assertions::Step;
+use quorate_actors::family::features::{self, raise};
+use quorate_actors::family::pairs::Least;
+use quorate_actors::faults::LostWrites;
 
-use super::raise;
-use crate::assertions::Step;
-use crate::two_phase_commit::TwoPhaseCommit;
+use super::{Size, TwoPhaseCommit};
 
-type Feature = super::Feature<TwoPhaseCommit, Needs>;
+type Feature = features::Feature<TwoPhaseCommit, Needs>;
 
-pub(crate) fn all() -> Vec<Feature> {
+pub fn all() -> Vec<Feature> {
     vec![
         Feature::new("transactions", |it| raise(&mut it.transactions, 2))
             .shown_by("two transactions overlap", has_two_transactions),
@@ -33,7 +35,7 @@ pub(crate) fn all() -> Vec<Feature> {
     ]
 }
 
-pub(crate) struct Needs {
+pub struct Needs {
     participants: u8,
     transactions: u8,
     restarts: u8,
@@ -55,32 +57,29 @@ impl Default for Needs {
     }
 }
 
-impl super::Needs for Needs {
-    fn flags(&self) -> Option<String> {
-        let mut flags = vec![format!(
-            "--participants={} --transactions={} --restarts={}",
-            self.participants, self.transactions, self.restarts
-        )];
-        if self.is_cooperative {
-            flags.push("--cooperative".to_owned());
-        }
-        if self.has_later_transaction {
-            flags.push("--later-transaction".to_owned());
-        }
-        let has_several = self.transactions > 1 || self.has_later_transaction;
-        let disks = match (self.loses_writes, has_several) {
-            (false, _) => "none",
-            (true, false) => "all",
-            // The messages that wait for a forced record would have too many orders.
-            (true, true) => "lazy",
-        };
-        flags.push(format!("--lost-writes={disks}"));
-        Some(flags.join(" "))
-    }
-
-    fn seconds(&self) -> f32 {
-        0.1 * f32::from(self.participants * self.transactions)
-    }
+/// The least size that meets `needs`.
+pub fn least(needs: &Needs) -> Option<Least<Size>> {
+    let has_several = needs.transactions > 1 || needs.has_later_transaction;
+    let lost_writes = match (needs.loses_writes, has_several) {
+        (false, _) => None,
+        (true, false) => Some(LostWrites::All),
+        // The messages that wait for a forced record would have too many orders.
+        (true, true) => Some(LostWrites::Lazy),
+    };
+    let size = Size {
+        participants: needs.participants,
+        transactions: needs.transactions,
+        restarts: needs.restarts,
+        cooperative: needs.is_cooperative,
+        later_transaction: needs.has_later_transaction,
+        lost_writes,
+        ..Size::default()
+    };
+    Some(Least {
+        size,
+        seconds: 0.1 * f32::from(needs.participants * needs.transactions),
+        has_late_safety: false,
+    })
 }
 
 fn has_two_transactions(step: &Step<'_, TwoPhaseCommit>) -> bool {

@@ -1,6 +1,11 @@
-//! The flags of the model of two-phase commit.
+//! The parameters of the model of two-phase commit. Each is a flag of the command line.
+
+use std::sync::LazyLock;
 
 use clap::Parser;
+use quorate::two_phase_commit::Rules;
+use quorate_actors::family::ModelSize;
+use quorate_actors::family::words::{counted, disks};
 use quorate_actors::faults::{Disks, parse_disks};
 use quorate_actors::settings::CommitSettings;
 use serde::Serialize;
@@ -38,4 +43,67 @@ pub struct Size {
     #[command(flatten)]
     #[serde(flatten)]
     pub settings: CommitSettings,
+}
+
+impl Default for Size {
+    fn default() -> Self {
+        static WITHOUT_FLAGS: LazyLock<Size> = LazyLock::new(|| Size::parse_from(["model"]));
+        *WITHOUT_FLAGS
+    }
+}
+
+impl Size {
+    pub(super) fn validate(&self) -> Result<(), String> {
+        if self.later_transaction && self.restarts == 0 {
+            return Err("--later-transaction needs a restart".to_owned());
+        }
+        Ok(())
+    }
+}
+
+impl ModelSize for Size {
+    type Rules = dyn Rules;
+
+    fn in_words(&self) -> String {
+        let restarts = counted(self.restarts, "restart");
+        let mut words = format!("{}, {restarts} of the coordinator", self.processes());
+        if self.transactions > 1 {
+            words += &format!(", {} transactions", self.transactions);
+        }
+        if self.later_transaction {
+            words += ", 1 more transaction after a restart";
+        }
+        if self.cooperative {
+            words += ", cooperative termination";
+        }
+        words + disks(self.lost_writes)
+    }
+
+    fn processes(&self) -> String {
+        counted(self.participants, "participant")
+    }
+
+    fn disks(&self) -> Disks {
+        self.lost_writes
+    }
+
+    fn set_disks(&mut self, disks: Disks) {
+        self.lost_writes = disks;
+    }
+
+    fn set_early_safety(&mut self, early_safety: bool) {
+        self.early_safety = early_safety;
+    }
+
+    fn smaller(&self, _is_variant: bool) -> Vec<Self> {
+        let most = match (self.transactions, self.restarts, self.cooperative) {
+            (1, ..=1, false) => 5,
+            (1, ..) => 4,
+            _ => 2,
+        };
+        vec![Self {
+            participants: self.participants.min(most),
+            ..*self
+        }]
+    }
 }

@@ -20,7 +20,7 @@ use super::history::{AbstractState, Abstraction, Mapping};
 use super::two_phase_commit::{self, decide, element, enlist, vote_yes};
 use super::{DROPS_WORK, ON_A_SUBSET};
 use crate::ledger::parameters::SHARDS;
-use crate::ledger::shown;
+use crate::ledger::view;
 
 type Ledger = Mutated<ledger::Ledger<TwoPhaseCommit>>;
 type Disk = Durable<commitment::Durable>;
@@ -41,7 +41,7 @@ pub(crate) fn check<H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static>
         original,
         mapping,
         Variation::default(),
-        move |_, state, _| state.map_or_else(Vec::new, |it| shown::facts(&ledger, it)),
+        move |_, state, _| state.map_or_else(Vec::new, |it| view::facts(&ledger, it)),
     )
 }
 

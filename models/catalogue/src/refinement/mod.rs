@@ -11,7 +11,6 @@
 //! Each protocol has a file with its `Mapping`.
 
 use itertools::Itertools;
-use quorate_checker::presentation::Headline;
 use quorate_proofs::{Element, Evaluator, Specification};
 
 use crate::presentation::properties;
@@ -41,14 +40,6 @@ properties! {
     FOLLOWS_ABORT = "a participant aborts after its Yes vote";
     DROPS_WORK = "a shard drops abandoned work";
     ON_A_SUBSET = "a transfer commits on only some of the shards";
-}
-
-/// The line of the catalogue's summary. Its heading has the default size, which these checks lack.
-pub(crate) fn headline() -> Headline {
-    Headline::holds(
-        REFINES,
-        "in models of other sizes, the code refines the proved protocol",
-    )
 }
 
 fn evaluator(text: &str, fixed: &[(&str, Vec<Element>)]) -> Evaluator {

@@ -3,6 +3,7 @@
 use clap::Args;
 use quorate::protocol::{ProcessId, Protocol};
 use quorate::replicated_log::{Register, Request};
+use serde::Serialize;
 
 use super::check::Variation;
 
@@ -15,7 +16,7 @@ properties! {
     pub TRANSFERS = "a leader tells another server to take over";
 }
 
-#[derive(Args, Clone, Copy, Debug)]
+#[derive(Args, Clone, Copy, Debug, Default, Serialize)]
 pub struct Operator {
     /// Let the first COUNT servers compact their logs at any time
     #[arg(long, value_name = "COUNT", default_value_t = 0)]
@@ -29,6 +30,20 @@ pub struct Operator {
 }
 
 impl Operator {
+    /// The operator of the random walks through seven servers.
+    pub const FOR_WALKS: Self = Self {
+        compactors: 4,
+        transferors: 2,
+        repeats: true,
+    };
+
+    pub fn validate(self, servers: u8) -> Result<(), String> {
+        if self.compactors.max(self.transferors) > servers {
+            return Err("--compactors or --transferors exceeds --servers".to_owned());
+        }
+        Ok(())
+    }
+
     pub fn variation<P: Protocol<Request = Request<Register>>>(self, servers: u8) -> Variation<P> {
         let mut requests = Vec::new();
         for server in 0..servers {

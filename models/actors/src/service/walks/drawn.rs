@@ -40,6 +40,7 @@ fn one_of<T: Copy, const N: usize>(random: &mut Rng, options: [T; N]) -> T {
     options[random.u32(..N as u32) as usize]
 }
 
+/// The scenario that `seed` selects. By default, the seed also chooses between three and five `servers`.
 pub fn draw(
     seed: u64,
     servers: Option<u8>,

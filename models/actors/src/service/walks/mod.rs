@@ -22,6 +22,7 @@ mod order;
 pub mod recent;
 mod responses;
 
+pub use drawn::draw;
 use events::Event;
 use recent::Recent;
 
@@ -29,21 +30,18 @@ use recent::Recent;
 /// has its event, and otherwise 0.
 pub const OPERATIONS: &str = "operations";
 
-/// Builds the service that `seed` selects, which only random walks can check. By default, the seed
-/// also chooses between three and five `servers`. The scenario describes the choices.
+/// Builds the service of a `scenario` from [`draw`], which only random walks can check.
 ///
 /// # Errors
 ///
-/// If the number of servers is invalid.
+/// If the scenario is invalid.
 pub fn for_walks<L: LogInvariants<Machine = Versioned>>(
-    seed: u64,
-    servers: Option<u8>,
+    scenario: &Scenario,
     code: &Code<L, L::Rules>,
-) -> Result<(Scenario, Check<L, Recent<L>>), ScenarioError> {
-    let scenario = drawn::draw(seed, servers, L::CHANGES_MEMBERS)?;
+) -> Result<Check<L, Recent<L>>, ScenarioError> {
     let workload = Workload::new((1..=u8::MAX).collect(), vec![()]);
-    let (check, _) = super::with_invariants::<L, Recent<L>>(&scenario, &workload, code)?;
-    let mut check = responses::add_properties(check, &scenario)
+    let (check, _) = super::with_invariants::<L, Recent<L>>(scenario, &workload, code)?;
+    let mut check = responses::add_properties(check, scenario)
         .ignore_network()
         .counting(OPERATIONS, |history| history.operations);
     for (event, name) in Event::NAMES {
@@ -57,10 +55,10 @@ pub fn for_walks<L: LogInvariants<Machine = Versioned>>(
         .postpone("the last operations", |timer| {
             matches!(timer, Timer::Finish | Timer::LastRetry)
         });
-    check = super::add_disks(check, &scenario);
-    check = super::liveness::add_goals(check, &scenario);
+    check = super::add_disks(check, scenario);
+    check = super::liveness::add_goals(check, scenario);
     if let Some(deaf) = scenario.walk.and_then(|it| it.deaf) {
         check = check.deaf(usize::from(deaf) - 1).links_replace_crashes();
     }
-    Ok((scenario, check))
+    Ok(check)
 }
