@@ -21,13 +21,15 @@ pub const SEEDS: u64 = 80;
 pub const WITNESSES: u64 = 3;
 
 pub const LINEARIZABLE: Sentence = Sentence::holds(
-    "As real nodes run it, replies are linearizable. Separate checks cover reads, retries, sessions, \
-     snapshots and leadership transfers, with at most 1 election.",
+    "As real nodes run it, replies are linearizable. Separate checks cover reads, \
+     retries, sessions, snapshots and leadership transfers, with at most 1 \
+     election.",
 )
 .further();
 
 pub const SERVED: Sentence = Sentence::holds(
-    "After a snapshot, or a transfer to a server that is down, a client is served within {time}.",
+    "After a snapshot, or a transfer to a server that is down, a client is served \
+     within {time}.",
 )
 .further();
 

@@ -78,23 +78,54 @@ fn losing(lost: LostWrites, mut size: Size) -> Size {
 fn summary() -> Instances {
     let usual = Size::default();
     let confirmed = Sentence::holds(
-        "In a simpler model, Stateright's checker confirms safety and that a leader is eventually \
-         elected.",
+        "In a simpler model, Stateright's checker confirms safety and that a leader is \
+         eventually elected.",
     );
     vec![
-        alone("two-slots", "three leaders compete for two slots, with the nodes' options", Size { rounds: true, ..deployed() })
+        alone(
+            "two-slots",
+            "three leaders compete for two slots, with the nodes' options",
+            Size {
+                rounds: true,
+                ..deployed()
+            },
+        )
         .taking(3.7)
-        .showing(Sentence::safety("each slot of the log gets at most one command.")),
-        alone("deployed", "liveness with the nodes' options", Size { commands: 0, ..deployed() })
+        .showing(Sentence::safety(
+            "each slot of the log gets at most one command.",
+        )),
+        alone(
+            "deployed",
+            "liveness with the nodes' options",
+            Size {
+                commands: 0,
+                ..deployed()
+            },
+        )
         .taking(1.6)
         .showing(Sentence::liveness(
-            "a new command is applied within {time}, even if only 2 servers run. To keep this check \
-             small, clients send nothing until the faults end.",
+            "a new command is applied within {time}, even if only 2 servers run. To keep \
+             this check small, clients send nothing until the faults end.",
         )),
-        by(Method::Stateright, "stateright", "Stateright's checker confirms safety", Size { ballots: 2, slots: Some(1), ..usual }.into())
+        by(
+            Method::Stateright,
+            "stateright",
+            "Stateright's checker confirms safety",
+            Size {
+                ballots: 2,
+                slots: Some(1),
+                ..usual
+            }
+            .into(),
+        )
         .taking(2.6)
         .showing(confirmed),
-        by(Method::StaterightLiveness("commit"), "stateright-liveness", "Stateright's checker confirms the time to a leader", empty_ballot(usual).into())
+        by(
+            Method::StaterightLiveness("commit"),
+            "stateright-liveness",
+            "Stateright's checker confirms the time to a leader",
+            empty_ballot(usual).into(),
+        )
         .taking(3.0)
         .showing(confirmed),
     ]
@@ -137,13 +168,45 @@ fn with_clients() -> Instances {
 fn as_in_the_paper() -> Instances {
     let usual = Size::default();
     Sentence::holds(
-        "Without the options of real nodes, it is safe with 5 ballots and 1 slot, with 4 ballots and a \
-         batch of 2 commands, or with 5 servers.",
-    ).further().shown_by([
-        alone("five-ballots", "servers campaign again, with votes from their own earlier ballots", one_slot(Size { ballots: 5, ..usual })).taking(4.8),
-        alone("overlapping-batch", "server 1 campaigns again, with a vote for the first slot of another leader's batch",
-            Size { rounds: true, ballots: 4, commands: 3, slots: Some(2), one_batch: true, ..usual }).taking(1.0),
-        alone("five-acceptors", "a quorum needs more than one other server", Size { servers: 5, ballots: 1, commands: 1, ..usual }).taking(0.7),
+        "Without the options of real nodes, it is safe with 5 ballots and 1 slot, with \
+         4 ballots and a batch of 2 commands, or with 5 servers.",
+    )
+    .further()
+    .shown_by([
+        alone(
+            "five-ballots",
+            "servers campaign again, with votes from their own earlier ballots",
+            one_slot(Size {
+                ballots: 5,
+                ..usual
+            }),
+        )
+        .taking(4.8),
+        alone(
+            "overlapping-batch",
+            "server 1 campaigns again, with a vote for the first slot of another leader's \
+             batch",
+            Size {
+                rounds: true,
+                ballots: 4,
+                commands: 3,
+                slots: Some(2),
+                one_batch: true,
+                ..usual
+            },
+        )
+        .taking(1.0),
+        alone(
+            "five-acceptors",
+            "a quorum needs more than one other server",
+            Size {
+                servers: 5,
+                ballots: 1,
+                commands: 1,
+                ..usual
+            },
+        )
+        .taking(0.7),
     ])
 }
 
@@ -152,19 +215,64 @@ fn as_deployed() -> Instances {
     deaf.faults.deaf = Some(1);
     let lossy_snapshots = || scenario(Snapshots).lost_writes(LostWrites::Lazy);
     itertools::concat([
-        Sentence::holds("As real nodes run it, it passes with lost disk writes, and with a server that cannot receive.").further().shown_by([
-            alone("lost-votes", "a later leader is elected without the server that has lost a vote",
-                losing(LostWrites::Lazy, one_slot(Size { commands: 3, ..deployed() }))).taking(1.9),
-            alone("lost-commits", "a follower commits the votes that it shares with a new leader, and then crashes",
-                losing(LostWrites::Lazy, Size { servers: 2, ballots: 2, commands: 1, ..deployed() })).taking(0.2),
+        Sentence::holds(
+            "As real nodes run it, it passes with lost disk writes, and with a server that \
+             cannot receive.",
+        )
+        .further()
+        .shown_by([
+            alone(
+                "lost-votes",
+                "a later leader is elected without the server that has lost a vote",
+                losing(
+                    LostWrites::Lazy,
+                    one_slot(Size {
+                        commands: 3,
+                        ..deployed()
+                    }),
+                ),
+            )
+            .taking(1.9),
+            alone(
+                "lost-commits",
+                "a follower commits the votes that it shares with a new leader, and then crashes",
+                losing(
+                    LostWrites::Lazy,
+                    Size {
+                        servers: 2,
+                        ballots: 2,
+                        commands: 1,
+                        ..deployed()
+                    },
+                ),
+            )
+            .taking(0.2),
             // The leader needs a read's heartbeats to notice that the follower lags.
-            search("lost-snapshot-after-read", "a follower installs a snapshot, and then crashes",
-                lossy_snapshots().clients(&["wr"]).owners(&[1]).live()).taking(4.0),
-            search("fetched-snapshot", "a candidate fetches an acceptor's snapshot, and the acceptor crashes", lossy_snapshots().clients(&["w"])).taking(0.4),
-            alone("deaf-ballot", "a leader that cannot receive must step down", deaf).taking(0.1),
+            search(
+                "lost-snapshot-after-read",
+                "a follower installs a snapshot, and then crashes",
+                lossy_snapshots().clients(&["wr"]).owners(&[1]).live(),
+            )
+            .taking(4.0),
+            search(
+                "fetched-snapshot",
+                "a candidate fetches an acceptor's snapshot, and the acceptor crashes",
+                lossy_snapshots().clients(&["w"]),
+            )
+            .taking(0.4),
+            alone(
+                "deaf-ballot",
+                "a leader that cannot receive must step down",
+                deaf,
+            )
+            .taking(0.1),
         ]),
         shared::few_servers(),
-        shared::broken_links(Size { ballots: 2, commands: 0, ..deployed() }),
+        shared::broken_links(Size {
+            ballots: 2,
+            commands: 0,
+            ..deployed()
+        }),
     ])
 }
 

@@ -36,8 +36,8 @@ fn summary() -> Vec<InstanceOf<Size>> {
         .taking(5.0)
         .starting_first()
         .showing(Sentence::safety(
-            "at most one value is chosen, and somebody proposed it. In this check, each proposer \
-             tries only one ballot.",
+            "at most one value is chosen, and somebody proposed it. In this check, each \
+             proposer tries only one ballot.",
         ))
         .showing(Sentence::liveness(
             "a value is decided within {time}, even if only 2 acceptors run.",
@@ -68,23 +68,57 @@ fn summary() -> Vec<InstanceOf<Size>> {
 fn further() -> Vec<InstanceOf<Size>> {
     let usual = Size::default();
     itertools::concat([
-        Sentence::holds("It is safe with 3 proposers.").further().shown_by([
-            safety("three-proposers", "a proposer must choose between two reported votes",
-                Size { proposers: 3, ..usual }).taking(6.3),
-        ]),
+        Sentence::holds("It is safe with 3 proposers.")
+            .further()
+            .shown_by([safety(
+                "three-proposers",
+                "a proposer must choose between two reported votes",
+                Size {
+                    proposers: 3,
+                    ..usual
+                },
+            )
+            .taking(6.3)]),
         Sentence::holds(
-            "It is safe with 4 acceptors and quorums of 3 and 2. With 2 acceptors, it is safe while a \
-             client reads at 2 learners.",
-        ).further().shown_by([
-            safety("flexible-quorums", "two quorums of phase 2 can be disjoint",
-                Size { acceptors: 4, quorums: Some(QuorumSizes::new(3, 2)), ..usual }).taking(0.2),
-            safety("two-learners", "a client reads at two learners, and proposes a second value",
-                Size { acceptors: 2, learners: 2, more_requests: true, early_timers: true, ..usual }).taking(0.2),
+            "It is safe with 4 acceptors and quorums of 3 and 2. With 2 acceptors, it is \
+             safe while a client reads at 2 learners.",
+        )
+        .further()
+        .shown_by([
+            safety(
+                "flexible-quorums",
+                "two quorums of phase 2 can be disjoint",
+                Size {
+                    acceptors: 4,
+                    quorums: Some(QuorumSizes::new(3, 2)),
+                    ..usual
+                },
+            )
+            .taking(0.2),
+            safety(
+                "two-learners",
+                "a client reads at two learners, and proposes a second value",
+                Size {
+                    acceptors: 2,
+                    learners: 2,
+                    more_requests: true,
+                    early_timers: true,
+                    ..usual
+                },
+            )
+            .taking(0.2),
         ]),
         pairs(&features::all(), features::least),
-        Sentence::sampled("Random runs with delays, which are no proof, decide in time.").further().shown_by([
-            delays(deadline("decision", 450), Size { acceptors: 5, ..usual }).taking(0.5),
-        ]),
+        Sentence::sampled("Random runs with delays, which are no proof, decide in time.")
+            .further()
+            .shown_by([delays(
+                deadline("decision", 450),
+                Size {
+                    acceptors: 5,
+                    ..usual
+                },
+            )
+            .taking(0.5)]),
     ])
 }
 

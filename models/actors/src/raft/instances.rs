@@ -87,30 +87,49 @@ fn losing(lost: LostWrites, mut size: Size) -> Size {
 fn summary() -> Instances {
     let usual = Size::default();
     let confirmed = Sentence::holds(
-        "In a smaller model, Stateright's checker confirms safety and that a leader is eventually \
-         elected.",
+        "In a smaller model, Stateright's checker confirms safety and that a leader is \
+         eventually elected.",
     );
     vec![
-        alone("four-terms", "the run of Figure 8 in Raft's paper needs four terms, and one entry in each message",
-            Size { terms: 4, entries: Some(2), single_entries: true, ..by_rounds() })
+        alone(
+            "four-terms",
+            "the run of Figure 8 in Raft's paper needs four terms, and one entry in each \
+             message",
+            Size {
+                terms: 4,
+                entries: Some(2),
+                single_entries: true,
+                ..by_rounds()
+            },
+        )
         .taking(7.0)
         .starting_first()
         .showing(Sentence::safety(
-            "a term has at most one leader, and no committed entry is lost. This check covers up to 4 \
-             terms and 2 entries per log.",
+            "a term has at most one leader, and no committed entry is lost. This check \
+             covers up to 4 terms and 2 entries per log.",
         )),
         alone("one-command", "liveness at the default size", usual)
-        .taking(9.0)
-        .starting_first()
-        .included_in_default()
-        .showing(Sentence::liveness(
-            "a new command is applied within {time}, even if only 2 servers run. To keep this check \
-             small, faults occur only in the first 2 terms.",
-        )),
-        by(Method::Stateright, "stateright", "Stateright's checker confirms safety", Size { terms: 1, ..usual }.into())
+            .taking(9.0)
+            .starting_first()
+            .included_in_default()
+            .showing(Sentence::liveness(
+                "a new command is applied within {time}, even if only 2 servers run. To keep \
+                 this check small, faults occur only in the first 2 terms.",
+            )),
+        by(
+            Method::Stateright,
+            "stateright",
+            "Stateright's checker confirms safety",
+            Size { terms: 1, ..usual }.into(),
+        )
         .taking(4.3)
         .showing(confirmed),
-        by(Method::StaterightLiveness("commit"), "stateright-liveness", "Stateright's checker confirms the time to a leader", empty_term(usual).into())
+        by(
+            Method::StaterightLiveness("commit"),
+            "stateright-liveness",
+            "Stateright's checker confirms the time to a leader",
+            empty_term(usual).into(),
+        )
         .taking(3.0)
         .showing(confirmed),
     ]
@@ -189,8 +208,8 @@ fn with_clients() -> Instances {
 
 fn as_in_the_paper() -> Instances {
     Sentence::holds(
-        "Without the options of real nodes, it is safe with 5 servers and no command, or with \
-         heartbeats during faults.",
+        "Without the options of real nodes, it is safe with 5 servers and no command, \
+         or with heartbeats during faults.",
     )
     .further()
     .shown_by([
@@ -229,24 +248,83 @@ fn as_deployed() -> Instances {
     careless.clients.invalid_changes = true;
     itertools::concat([
         Sentence::holds(
-            "As real nodes run it, it passes with lost disk writes, with a server that cannot receive, \
-             and with membership changes.",
-        ).further().shown_by([
-            alone("one-deployed-term", "liveness with the nodes' options and a command", Size { terms: 1, ..deployed() }).taking(1.4),
-            alone("lost-writes", "a later leader is elected without the server that has lost a write",
-                losing(LostWrites::Lazy, Size { rounds: true, commands: 0, ..deployed() })).taking(1.7),
-            search("lost-snapshot", "a follower installs a snapshot, and then crashes",
-                scenario(Snapshots).clients(&["w"]).owners(&[1]).live().lost_writes(LostWrites::Lazy)).taking(1.5),
+            "As real nodes run it, it passes with lost disk writes, with a server that \
+             cannot receive, and with membership changes.",
+        )
+        .further()
+        .shown_by([
+            alone(
+                "one-deployed-term",
+                "liveness with the nodes' options and a command",
+                Size {
+                    terms: 1,
+                    ..deployed()
+                },
+            )
+            .taking(1.4),
+            alone(
+                "lost-writes",
+                "a later leader is elected without the server that has lost a write",
+                losing(
+                    LostWrites::Lazy,
+                    Size {
+                        rounds: true,
+                        commands: 0,
+                        ..deployed()
+                    },
+                ),
+            )
+            .taking(1.7),
+            search(
+                "lost-snapshot",
+                "a follower installs a snapshot, and then crashes",
+                scenario(Snapshots)
+                    .clients(&["w"])
+                    .owners(&[1])
+                    .live()
+                    .lost_writes(LostWrites::Lazy),
+            )
+            .taking(1.5),
             alone("deaf", "a leader that cannot receive must step down", deaf).taking(0.5),
-            search("membership", "a server is replaced while the leader changes", scenario(Membership)).taking(0.6),
-            search("removal", "three voters become two", scenario(Membership).next_voters(&[1, 2]).compacting(&[0]).absent(0)).taking(0.1),
-            search("careless", "a sole voter is replaced by a learner that lags, and may campaign after its removal", careless).taking(0.1),
+            search(
+                "membership",
+                "a server is replaced while the leader changes",
+                scenario(Membership),
+            )
+            .taking(0.6),
+            search(
+                "removal",
+                "three voters become two",
+                scenario(Membership)
+                    .next_voters(&[1, 2])
+                    .compacting(&[0])
+                    .absent(0),
+            )
+            .taking(0.1),
+            search(
+                "careless",
+                "a sole voter is replaced by a learner that lags, and may campaign after its \
+                 removal",
+                careless,
+            )
+            .taking(0.1),
         ]),
         shared::few_servers(),
-        Sentence::holds("It is safe and live if 2 servers write each commit to their disks.").further().shown_by([
-            alone("two-commands", "a follower acknowledges two messages at once, and a server restarts with its commit index",
-                Size { servers: 2, terms: 1, commands: 2, stored_commits: true, ..Size::default() }).taking(0.1),
-        ]),
+        Sentence::holds("It is safe and live if 2 servers write each commit to their disks.")
+            .further()
+            .shown_by([alone(
+                "two-commands",
+                "a follower acknowledges two messages at once, and a server restarts with its \
+                 commit index",
+                Size {
+                    servers: 2,
+                    terms: 1,
+                    commands: 2,
+                    stored_commits: true,
+                    ..Size::default()
+                },
+            )
+            .taking(0.1)]),
         shared::broken_links(empty_term(deployed())),
     ])
 }

@@ -76,8 +76,8 @@ fn size(servers: u8, terms: u8, commands: u8) -> WithClients<Size> {
 }
 
 fn for_tours() -> Instances {
-    let purpose =
-        "the default size of `cargo actors`, with atomic disks and safety only during faults";
+    let purpose = "the default size of `cargo actors`, with atomic disks and safety only during \
+         faults";
     let mut actors = on_request("actors", purpose, WithClients::default());
     actors.parameters.base.early_safety = true;
     let mut figure_8 = size(3, 4, 1);
