@@ -1,7 +1,7 @@
 //! A step that cannot happen, or that can never change anything, does not prevent a deadlock.
 
 use quorate_checker::check::AnyModel;
-use quorate_checker::{Engine, Liveness, Settings, actors};
+use quorate_checker::{Engine, Liveness, ModelCheck, Settings, actors};
 
 use crate::durations::GOAL;
 use crate::ignored_messages::{booting, is_served, lossless};
@@ -66,5 +66,20 @@ fn stateright_s_engines_find_the_deadlock_after_an_ignored_message() {
             let report = check.check_instance(("model", String::new(), ().into()), &settings);
             assert_eq!(property(&report, NO_DEADLOCK).holds, Some(is_patient));
         }
+    }
+}
+
+#[test]
+fn a_delivery_that_only_repeats_a_message_in_flight_is_no_progress_without_the_types() {
+    let client = script(&[(0, Start, &[Send(1, 0), Send(1, 1)])]);
+    let server = script(&[
+        (0, Message(0), &[Send(0, 6)]),
+        (0, Message(1), &[Send(0, 6)]),
+    ]);
+    let check = ModelCheck::new(lossless([client, server], true))
+        .deadlock_free(is_served)
+        .assume_redelivery();
+    for report in [check.clone().check(), check.partial_synchrony().check()] {
+        assert_eq!(property(&report, NO_DEADLOCK).holds, Some(false));
     }
 }

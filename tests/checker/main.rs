@@ -17,6 +17,7 @@ mod confirmed_liveness;
 mod deadlocks;
 mod deaf;
 mod declarations;
+mod default_durations;
 mod duplicates;
 mod durations;
 mod early_stop;

@@ -79,7 +79,7 @@ where
 }
 
 /// The verdicts and the worst cases.
-fn results(report: &Report) -> String {
+pub fn results(report: &Report) -> String {
     let verdicts = report.properties.iter();
     let times = report.worst_cases.iter().map(|it| (it.property, it.time));
     let verdicts = verdicts.map(|it| (it.name, it.holds, it.vacuous));

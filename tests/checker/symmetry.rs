@@ -15,7 +15,7 @@ use stateright::actor::{Actor, ActorModel, Envelope, Id, LossyNetwork, Network, 
 
 use crate::confirmation::confirm;
 use crate::durations::{GOAL, milliseconds};
-use crate::reports::{compared_with_symmetry, report_of};
+use crate::reports::{compared_with_symmetry, report_of, results};
 use crate::scripted::{On, addressed};
 use crate::{panic_of, property};
 

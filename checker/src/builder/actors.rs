@@ -378,9 +378,9 @@ where
     }
 
     /// Demands that each timer obeys the range of durations passed to `set_timer`. If a liveness
-    /// property holds, the report then gives the exact worst-case time to reach its goal. A check of
-    /// liveness does this by default, but [lets timers take turns](Self::timers_take_turns) if none
-    /// of them has a duration.
+    /// property holds, the report then gives the exact worst-case time to reach its goal. Every check
+    /// of the runs after stabilisation does this by default, but
+    /// [lets timers take turns](Self::timers_take_turns) if none of them has a duration.
     ///
     /// After stabilisation, a timer that is set with `a..b` expires at any time from `a` to `b`,
     /// both included. A timer that was set before stabilisation has between 0 and `b` left.

@@ -490,7 +490,7 @@ impl<M: Checkable> ModelCheck<M> {
 
     fn erase(&self) -> Erased {
         let (declaration, mut with_turns) = (self.check.clone(), self.check.clone());
-        with_turns.assumed.timers_take_turns = true;
+        with_turns.assumed.has_met_only_zeros = true;
         Erased {
             make: Arc::new(move || declaration.erase()),
             make_with_turns: Arc::new(move || with_turns.erase()),

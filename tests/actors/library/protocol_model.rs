@@ -3,6 +3,7 @@
 use quorate::protocol::{Effects, Input, ProcessId, Protocol};
 use quorate_actors::ProtocolModel;
 use quorate_test_support::with_captured_output;
+use serde::{Deserialize, Serialize};
 
 /// Keeps the last request, and takes itself to be inconsistent if that is odd.
 #[derive(Clone, Debug)]
@@ -56,4 +57,84 @@ fn the_checker_asserts_a_protocols_consistency_with_either_kind_of_disk() {
             }
         }
     });
+}
+
+#[derive(Clone, Debug, Deserialize, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize)]
+enum Record {
+    Term,
+    Vote,
+}
+
+/// Forces its term, announces one vote, and forces that vote before or after the announcement.
+#[derive(Clone, Debug)]
+struct Voter {
+    is_late: bool,
+}
+
+impl Protocol for Voter {
+    type State = Vec<Record>;
+    type Message = ();
+    type Timer = ();
+    type Durable = Vec<Record>;
+    type Request = u8;
+    type Output = u8;
+
+    fn processes(&self) -> usize {
+        1
+    }
+
+    fn name(&self, _: ProcessId) -> String {
+        "the voter".to_owned()
+    }
+
+    fn initial(&self, _: ProcessId) -> Vec<Record> {
+        Vec::new()
+    }
+
+    fn step(
+        &self,
+        _: ProcessId,
+        log: &mut Vec<Record>,
+        input: Input<Self>,
+        effects: &mut dyn Effects<Self>,
+    ) {
+        match input {
+            Input::Start(disk) => *log = disk,
+            Input::Submit(candidate) if !log.contains(&Record::Vote) => {
+                if log.is_empty() {
+                    log.push(Record::Term);
+                    effects.persist(Record::Term);
+                }
+                log.push(Record::Vote);
+                if self.is_late {
+                    effects.emit(candidate);
+                    effects.persist(Record::Vote);
+                } else {
+                    effects.persist(Record::Vote);
+                    effects.emit(candidate);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn timers(&self, _: &Vec<Record>) -> Vec<()> {
+        Vec::new()
+    }
+
+    fn durable(&self, log: &Vec<Record>) -> Vec<Record> {
+        log.clone()
+    }
+}
+
+#[test]
+fn the_default_disks_can_lose_a_forced_record_that_follows_an_output_of_its_step() {
+    for is_late in [false, true] {
+        let model = ProtocolModel::new(Voter { is_late });
+        let model = model.request(ProcessId(0), 1).request(ProcessId(0), 2);
+        let check = model
+            .check()
+            .always("one vote", |_, votes| votes.len() <= 1);
+        assert_eq!(check.check().properties[0].holds, Some(!is_late));
+    }
 }

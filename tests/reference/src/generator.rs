@@ -87,6 +87,8 @@ pub struct Peer {
     rules: Arc<Rules>,
     count: usize,
     has_durations: bool,
+    /// Whether the timers of a start lack their durations.
+    starts_untimed: bool,
 }
 
 impl Peer {
@@ -100,6 +102,7 @@ impl Peer {
         let Some(effects) = self.rules.get(&(state.level, input)) else {
             return;
         };
+        let has_durations = self.has_durations && !(self.starts_untimed && input == Input::Start);
         for effect in effects {
             match *effect {
                 Effect::Become(level) => state.to_mut().level = level,
@@ -118,7 +121,7 @@ impl Peer {
                         }
                     }
                 }
-                Effect::Set { timer, least, most } if self.has_durations => {
+                Effect::Set { timer, least, most } if has_durations => {
                     let [least, most] = [least, most].map(|it| Duration::from_millis(it.into()));
                     out.set_timer(timer, least..most);
                 }
@@ -220,6 +223,7 @@ impl Case {
                 rules: if is_symmetric { common.clone() } else { own },
                 count,
                 has_durations: true,
+                starts_untimed: false,
             });
         }
         let mut case = Self {
@@ -256,6 +260,13 @@ impl Case {
     pub fn remove_durations(&mut self) {
         for actor in &mut self.actors {
             actor.has_durations = false;
+        }
+    }
+
+    /// Does the same for the timers that a start sets, and for no others.
+    pub fn remove_first_durations(&mut self) {
+        for actor in &mut self.actors {
+            actor.starts_untimed = true;
         }
     }
 

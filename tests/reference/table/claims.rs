@@ -63,7 +63,18 @@ pub fn runs_with_durations(random: &mut Rng, case: &mut Case) -> Runs {
     Runs::Stabilising(with_durations(random, case))
 }
 
-/// The same runs, in which a sample evaluates the invariants at every step.
+/// The runs with durations of a check that has no liveness property. Its timers fire only after
+/// stabilisation, so that their durations matter.
+pub fn runs_with_late_timers(random: &mut Rng, _: &mut Case) -> Runs {
+    Runs::Stabilising(Stabilisation {
+        timers: Timers::HaveDurations,
+        postponed: vec![0, 1],
+        bound: random.bool().then_some(0),
+        ..Stabilisation::default()
+    })
+}
+
+/// The runs with durations, in which a sample evaluates the invariants at every step.
 pub fn sampled_runs(random: &mut Rng, case: &mut Case) -> Runs {
     Runs::Stabilising(Stabilisation {
         has_only_early_safety: false,

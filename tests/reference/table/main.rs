@@ -471,6 +471,70 @@ fn the_full_search_with_durations_agrees_with_the_reference() {
 }
 
 #[test]
+fn safety_after_stabilisation_without_liveness_agrees_with_the_reference() {
+    Row {
+        runs: claims::runs_with_late_timers,
+        properties: &[SCOPED, STEPS, JOINT],
+        check: |task| checked(&phased(task).safety_after_stabilisation(), task),
+        ..TIMED
+    }
+    .assert_laws();
+}
+
+/// A timer without a duration may have any. Other verdicts than passes come from the timed model.
+#[test]
+fn a_pass_with_some_durations_missing_agrees_with_the_reference() {
+    let check = |task: &Task| {
+        let mut mixed = task.clone();
+        mixed.case.remove_first_durations();
+        mixed.seen = None;
+        let of_mixed = checked(&phased(&mixed), &mixed);
+        let mut verdicts = checked(&phased(task), task);
+        for passed in of_mixed.into_iter().filter(|it| it.holds == Some(true)) {
+            if passed.name != "witness" {
+                verdicts.retain(|it| it.name != passed.name);
+                verdicts.push(passed);
+            }
+        }
+        verdicts
+    };
+    Row {
+        runs: claims::runs_with_late_timers,
+        check,
+        ..TIMED
+    }
+    .assert_laws();
+}
+
+/// Redelivery can only remove deadlocks, and `actors` knows the types that show which. Only a pass
+/// that it contradicts is therefore taken from `ModelCheck::new`.
+#[test]
+fn a_deadlock_despite_redelivery_agrees_with_the_reference() {
+    let check = |task: &Task| {
+        let [untyped, typed] = [ModelCheck::new, actors].map(|make: fn(_) -> _| {
+            checked(
+                &declared(make(task.case.model()), task).assume_redelivery(),
+                task,
+            )
+        });
+        let holds = |verdicts: &[Verdict]| verdicts.iter().all(|it| it.holds == Some(true));
+        if holds(&untyped) == holds(&typed) {
+            (FULL.check)(task)
+        } else {
+            untyped
+        }
+    };
+    Row {
+        case: |random| duplicating(Case::random(random)),
+        properties: &[DEADLOCK],
+        coverage: Coverage::OwnProperties,
+        check,
+        ..FULL
+    }
+    .assert_laws();
+}
+
+#[test]
 fn deadlocks_under_partial_synchrony_agree_with_the_reference() {
     for row in [TURNS, TIMED] {
         Row {

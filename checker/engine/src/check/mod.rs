@@ -36,7 +36,7 @@ mod stop;
 mod symmetry;
 mod verdicts;
 
-pub use crate::search::arrivals::text::is_fault;
+pub use crate::search::arrivals::text::{is_fault, is_variant, without_last_delivery};
 pub use crate::search::arrivals::{IGNORED_ADVICE, is_witness, treatment};
 pub use checker_interface::{Quorate, QuorateBuilder, QuorateChecker};
 pub use declaration::Declaration;

@@ -54,6 +54,11 @@ pub(super) fn conclude(task: &Task<'_>, method: Strategy, result: Reduced<Erased
     if let Some(why) = (task.check.guarded.as_ref()).and_then(|it| it.model.exceeded_cap()) {
         checked.withdraw_passes(&why);
     }
+    if let Some(phases) = task.phases()
+        && let Some(why) = phases.ignored_duration()
+    {
+        checked.withdraw_stable_runs(&phases.throughout, &why);
+    }
     checked.excuse_vacuity(task);
     if method.is_own_search()
         || task.settings.engine == Engine::Stateright && !checked.found.is_refused()
@@ -188,6 +193,21 @@ impl Checked {
                 let name = it.property.name;
                 leave_undecided(it);
                 it.witness = None;
+                self.facts.settled.retain(|it| it.measured.name != name);
+                self.facts.refuse(name, why.to_owned(), false);
+            }
+        }
+    }
+
+    /// Withdraws each verdict that rests on the runs after stabilisation. `throughout` has the safety
+    /// properties that are checked in those.
+    fn withdraw_stable_runs(&mut self, throughout: &[&str], why: &str) {
+        for verdict in &mut self.found.verdicts {
+            let name = verdict.property.name;
+            let is_late_pass = throughout.contains(&name) && verdict.witness.is_none();
+            if verdict.property.condition.is_liveness() || is_late_pass {
+                leave_undecided(verdict);
+                verdict.witness = None;
                 self.facts.settled.retain(|it| it.measured.name != name);
                 self.facts.refuse(name, why.to_owned(), false);
             }

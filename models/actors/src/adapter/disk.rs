@@ -167,14 +167,10 @@ fn schedule_sync<P: Protocol + Clone>(
     state: &mut Cow<'_, P::State>,
     out: &mut Out<Node<P>>,
 ) {
-    let has_sent = out.iter().any(|command| match command {
-        Command::Send(_, message) => !matches!(message, Message::Observation(_)),
-        _ => false,
-    });
-    if lost == LostWrites::Lazy && !has_sent {
-        while disk.hold_back.pending().any(|it| it.forced) {
-            disk.step(node, state, (None, 1), true, out);
-        }
+    // A sync may release a message, which a crash can then separate from the next record.
+    while lost == LostWrites::Lazy && !has_sent(out) && disk.hold_back.pending().any(|it| it.forced)
+    {
+        disk.step(node, state, (None, 1), true, out);
     }
     let client = super::client(&node.protocol);
     let report = |it| out.send(client, Message::Observation(it));
@@ -184,6 +180,13 @@ fn schedule_sync<P: Protocol + Clone>(
         true => {}
         false => out.choose_random(SYNC, vec![()]),
     }
+}
+
+fn has_sent<P: Protocol + Clone>(out: &Out<Node<P>>) -> bool {
+    out.iter().any(|command| match command {
+        Command::Send(_, message) => !matches!(message, Message::Observation(_)),
+        _ => false,
+    })
 }
 
 impl<P: Protocol> Debug for Disk<P> {

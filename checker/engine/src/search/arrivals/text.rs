@@ -127,6 +127,17 @@ pub(crate) fn note_in_flight(state: &dyn Debug, strays: &Strays) -> Option<()> {
     Some(())
 }
 
+/// The text of a state whose network duplicates, without the message that was delivered last. Returns
+/// `None` for any other state.
+pub fn without_last_delivery(state: &dyn Debug) -> Option<Vec<String>> {
+    let text = format!("{state:?}");
+    let (before, rest) = text.rsplit_once(", network: UnorderedDuplicating({")?;
+    let mut end = 0;
+    let messages = items(rest, &mut end, Some(b'}'))?.join(", ");
+    items(rest, &mut end, Some(b')'))?;
+    split(&format!("{before}, {{{messages}}}{}", &rest[end..]))
+}
+
 /// Reads an entry of a network, after [`items`] has sorted its fields. It begins with
 /// `Envelope {dst: Id(1), msg: .., src: Id(0)}`, or is an ordered link `(Id(0), Id(1)): [..]`.
 fn first_envelope(entry: &str) -> Option<Envelope<String>> {

@@ -16,6 +16,8 @@ pub struct Assumed {
     pub redelivery: bool,
     /// Timers take turns after stabilisation, whatever their durations.
     pub timers_take_turns: bool,
+    /// A search with durations has met only timers that have none. This is no assumption of the user's.
+    pub has_met_only_zeros: bool,
 }
 
 impl Synchrony {
@@ -30,19 +32,34 @@ impl Synchrony {
             && !self.is_lossy()
             && !matches!(self.model.init_network, Network::Ordered(_));
         let mut own = self.own.iter();
-        if self.liveness.is_empty() && !own.any(|it| it.condition.is_liveness()) {
-            return;
-        }
-        if self.late_safety.is_none() && !self.is_timed_from_start {
+        let has_liveness = !self.liveness.is_empty() || own.any(|it| it.condition.is_liveness());
+        if has_liveness && self.late_safety.is_none() && !self.is_timed_from_start {
             self.check_throughout(scopes);
         }
-        if self.durations.is_none() && !assumed.timers_take_turns {
-            let seen = self.first_durations();
-            // If only some timers have durations, the search is undecided and names another one.
-            if !seen.has_only_zeros() {
-                self.durations = Some(Durations::inferred_from(&seen));
-            }
+        let stabilises = has_liveness || self.late_safety == Some(true);
+        if !stabilises || self.durations.is_some() || assumed.timers_take_turns {
+            return;
         }
+        let seen = self.first_durations();
+        if assumed.has_met_only_zeros || seen.has_only_zeros() {
+            self.takes_turns_by_default = true;
+        } else {
+            // If only some timers have durations, the search is undecided and names another one.
+            self.durations = Some(Durations::inferred_from(&seen));
+        }
+    }
+
+    /// Says why the timers must not take turns, if the checker has chosen that although a search has
+    /// since met a timer with a duration.
+    pub(crate) fn ignored_duration(&self) -> Option<String> {
+        if !self.takes_turns_by_default || !self.stabilises {
+            return None;
+        }
+        let timer = self.model.cfg.first_timer_with_duration.get()?;
+        Some(format!(
+            "The timer {timer} has a duration, but other timers have none. \
+             `ModelCheck::timers_take_turns` ignores all durations."
+        ))
     }
 
     /// The durations that timers get in the first few states, at a resolution of 1 ns.

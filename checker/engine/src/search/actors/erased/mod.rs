@@ -6,7 +6,7 @@
 
 use std::any::Any;
 use std::borrow::Cow;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use stateright::actor::{
     Actor, ActorModel, ActorModelAction, ActorModelState, Command, Envelope, Id, Out,
@@ -127,6 +127,8 @@ pub struct ErasedActor {
     /// The number of actors in the model.
     count: usize,
     strays: Arc<Strays>,
+    /// The `Debug` text of the first timer that any actor of the model has given a duration.
+    first_timer_with_duration: Arc<OnceLock<String>>,
     wrapper: Option<Wrapper<Self>>,
     starter: Option<Starter<Self>>,
 }
@@ -142,10 +144,15 @@ impl ErasedActor {
         &self.strays
     }
 
-    fn note_sends(&self, id: Id, out: &Out<Self>) {
+    fn note_commands(&self, id: Id, out: &Out<Self>) {
         for command in out.iter() {
-            if let Command::Send(to, message) = command {
-                self.strays.note(self.count, id, *to, message);
+            match command {
+                Command::Send(to, message) => self.strays.note(self.count, id, *to, message),
+                Command::SetTimer(timer, range) if !range.start.max(range.end).is_zero() => {
+                    let first = &self.first_timer_with_duration;
+                    first.get_or_init(|| format!("{timer:?}"));
+                }
+                _ => {}
             }
         }
     }
@@ -153,7 +160,7 @@ impl ErasedActor {
     fn handle(&self, id: Id, state: &mut Cow<ErasedState>, input: Input<'_>, out: &mut Out<Self>) {
         let Some(wrapper) = &self.wrapper else {
             self.handlers.handle(id, state, input, out);
-            return self.note_sends(id, out);
+            return self.note_commands(id, out);
         };
         let action = match input {
             Input::Message(src, msg) => {
@@ -169,7 +176,7 @@ impl ErasedActor {
         let (own, mut hidden) = state.split();
         let mut own = Cow::Borrowed(&own);
         wrapper(self, &mut hidden, &mut own, action, out);
-        self.note_sends(id, out);
+        self.note_commands(id, out);
         let next = own.into_owned().with_hidden(hidden);
         if next != **state {
             *state = Cow::Owned(next);
@@ -190,7 +197,7 @@ impl Actor for ErasedActor {
             Some(starter) => starter(self, id, &mut hidden, storage, out),
             None => self.handlers.start(id, storage.as_ref(), out),
         };
-        self.note_sends(id, out);
+        self.note_commands(id, out);
         state.with_hidden(hidden)
     }
 
@@ -227,11 +234,13 @@ fn erased_model<A: CheckableActor, C: Send + Sync + 'static, H: History + 'stati
     for it in model.init_network.iter_deliverable() {
         strays.note(count, it.src, it.dst, it.msg);
     }
+    let first_timer_with_duration = Arc::default();
     let actor = |index| ErasedActor {
         handlers: Arc::clone(model) as _,
         index,
         count,
         strays: Arc::clone(&strays),
+        first_timer_with_duration: Arc::clone(&first_timer_with_duration),
         wrapper: wrapper.clone(),
         starter: starter.clone(),
     };
@@ -260,6 +269,7 @@ pub(crate) fn wrapped(
         index: actor.index,
         count: actor.count,
         strays: Arc::clone(&actor.strays),
+        first_timer_with_duration: Arc::clone(&actor.first_timer_with_duration),
         wrapper: Some(Arc::clone(wrapper)),
         starter: Some(Arc::clone(starter)),
     };

@@ -91,6 +91,8 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     /// Whether safety is checked after stabilisation, if the user has chosen.
     #[doc(hidden)]
     pub late_safety: Option<bool>,
+    /// Whether the checker lets timers take turns, because it knows of none that has a duration.
+    pub takes_turns_by_default: bool,
     /// Whether states record the messages that have arrived, but that Stateright keeps in flight.
     pub(crate) tracks_arrivals: bool,
     /// If set, time passes between timeouts only in steps of this many ticks.
@@ -280,6 +282,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             throughout: Vec::new(),
             reading_network: Vec::new(),
             late_safety: None,
+            takes_turns_by_default: false,
             tracks_arrivals: false,
             stride: None,
             tally: Arc::default(),
