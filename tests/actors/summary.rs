@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use quorate_actors::FAMILIES;
 use quorate_checker::Settings;
 use quorate_checker::entry::Claim;
 use quorate_checker::instances::{Method, Tier};
@@ -237,7 +238,8 @@ fn the_checks_for_any_number_of_terms_detect_the_bugs_that_need_many() {
 fn the_list_has_a_command_for_each_check_and_begins_with_the_three_main_protocols() {
     let listed = crate::exits_with(0, "--list");
     let commands = Vec::from_iter(listed.lines().map(|it| it.split_once("actors ").unwrap().1));
-    assert_eq!(commands.len(), default_run().len());
+    let checks = FAMILIES.iter().map(|it| it.checks().unwrap().rows.len());
+    assert_eq!(commands.len(), checks.sum::<usize>());
     let first = commands[..6].iter().map(|it| it.split(' ').nth(1).unwrap());
     assert_eq!(BTreeSet::from_iter(first), ["2pc", "paxos", "raft"].into());
     let needs_no_quotes = |it: char| it.is_ascii_alphanumeric() || " -=.,".contains(it);

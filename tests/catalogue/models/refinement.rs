@@ -3,7 +3,7 @@
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::Configuration;
 use quorate_actors::FAMILIES;
-use quorate_checker::entry::Purpose;
+use quorate_checker::entry::{MutantSummary, Purpose};
 use quorate_checker::report::{Outcome, PropertyReport, Report};
 use quorate_checker::{Search, Settings, Walks};
 use quorate_models::catalogue::model;
@@ -60,7 +60,7 @@ fn a_control_that_fails_in_another_way_counts_as_missed() {
 }
 
 #[test]
-fn every_mutant_that_violates_a_proved_property_is_a_negative_control() {
+fn every_mutant_that_violates_a_proved_property_is_a_negative_control_or_violates_the_refinement() {
     let mut missing = Vec::new();
     for family in FAMILIES {
         let instances = family.instances();
@@ -70,11 +70,19 @@ fn every_mutant_that_violates_a_proved_property_is_a_negative_control() {
             let is_searched = family.purpose_of_mutant(&mutant) == Purpose::Check;
             let needs_control = is_searched && !has_clients && PROVED.contains(&mutant.breaks);
             if needs_control && control(mutant.model, mutant.mutant).is_none() {
-                missing.push((mutant.model, mutant.mutant));
+                let refined = MutantSummary {
+                    breaks: REFINES,
+                    ..mutant
+                };
+                let entry = model(mutant.model).unwrap();
+                let report = entry.check_mutant_in(&refined, "--refinement", &Settings::default());
+                if !report.unwrap().found {
+                    missing.push((mutant.model, mutant.mutant));
+                }
             }
         }
     }
-    assert_eq!(missing, [], "add them to `refinement_controls.txt`");
+    assert_eq!(missing, [], "give them a size in `refinement_controls.txt`");
 }
 
 #[test]

@@ -22,7 +22,7 @@ pub fn named<P>(name: &'static str, purpose: &'static str, parameters: P) -> Ins
 
 /// The size to which flags apply, and which `check MODEL` reports.
 pub fn default_size<S: ModelSize>() -> InstanceOf<S> {
-    let purpose = "the default size, with crashes that lose unsynced writes";
+    let purpose = "the size to which flags apply, and which `check MODEL` reports";
     named(DEFAULT, purpose, Parameters::default()).in_tier(Tier::OnRequest)
 }
 

@@ -153,8 +153,8 @@ impl<S: ModelSize> Parameters<S> {
     pub fn select(mut self, selection: &Selection, purpose: Purpose) -> Result<Self, UsageError> {
         let flags = &selection.flags;
         if selection.mutant.is_some() && selection.instance.is_none() {
-            // A mutant takes only the size of its instance. That size applies only as a whole, so any
-            // other flag lifts its atomic disks.
+            // A mutant takes only the size of its instance. Atomic disks are known to show it at exactly
+            // that size. If the user gives any other flag, the model gets the default disks instead.
             self.together.clear();
             self.early_safety = false;
             let is_whole = flags.without(["--early-safety"]).is_empty();

@@ -108,7 +108,7 @@ where
             let validity = scenario.validate(M::Service::CHANGES_MEMBERS);
             validity.map_err(|error| error.to_string())?;
             if parameters.sampled_sync().is_some_and(|it| !it.is_zero()) {
-                return Err("a scenario's disks are atomic: omit --sync-ms".to_owned());
+                return Err("a scenario's syncs take no time: omit --sync-ms".to_owned());
             }
         } else if !parameters.together.is_empty() {
             return Err("--together needs --scenario".to_owned());
@@ -353,7 +353,6 @@ fn describe_walk<M: LogModel>(seed: Option<u64>, drawn: Drawn, label: &mut Label
         format!("{servers} servers with the nodes' settings, 3 clients")
     };
     label.notation.extend(NOTATION_OF_SERVICES);
-    label.remedy = Some("omit --rounds, --entries and --slots");
     label.walking.draws = true;
     label.walking.operations = Some(OPERATIONS);
 }
