@@ -46,7 +46,7 @@ const FOR_ALL: &[Row] = &[
     ("check MODEL --mutant blue", 2, &["unknown mutant", "'blue'"]),
     ("check HIDDEN", 3, &["the planted bug has not shown"]),
     ("check HIDDEN --format json", 3, &["\"found\":false"]),
-    ("list MODEL", 0, &["Instances:", "default", "Mutants:", "BUG"]),
+    ("list MODEL", 0, &["Instances", "default", "Mutants:", "BUG"]),
     ("list MODEL --format json", 0, &["\"BUG\""]),
     ("mutants MODEL --list", 0, &["check MODEL --mutant BUG"]),
     ("mutants MODEL --mutant BUG", 0, &["(violated)", "Found 1 of 1 mutant"]),
@@ -75,7 +75,7 @@ const FOR_FEW_CHECKS: &[Row] = &[
     ("check", 0, &["✓", "Passed"]),
     ("check MODEL --deep", 0, &["✓ safety", "Passed"]),
     ("mutants", 0, &["found", "--mutant BUG"]),
-    ("list", 0, &["Instances:", "BUG"]),
+    ("list", 0, &["Instances", "BUG"]),
 ];
 
 #[rustfmt::skip]

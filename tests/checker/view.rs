@@ -345,7 +345,7 @@ fn the_names_of_lanes_stay_inside_a_narrow_diagram() {
 fn a_panic_is_reported_with_its_place() {
     let model = greeting(ORDERED, &[(1, POISON)]);
     let check = ModelCheck::new(model.property(Eventually, "goal", |_, _| false));
-    let parts = ["poisoned by a message (at ", "stateright/actors.rs:"];
+    let parts = ["poisoned by a message (at ", "checker/actors.rs:"];
     panic_of(|| check.assert_properties()).assert_contains_all(&parts);
 }
 
