@@ -101,7 +101,7 @@ fn a_mutant_reports_one_json_object_with_all_its_fields() {
     assert_eq!(report["model"], "two-phase-commit");
     assert_eq!(report["mutant"], "majority-commits");
     assert_eq!(report["breaks"], "validity");
-    assert_eq!(report["instance"], "actors");
+    assert_eq!(report["instance"], "default");
     assert_eq!(report["found"], true);
     assert!(report["steps"].as_u64() > Some(1));
     assert!(report["seconds"].is_number());

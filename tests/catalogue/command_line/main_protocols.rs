@@ -110,7 +110,7 @@ fn refinement_refuses_a_scenario_and_its_own_flags_need_it() {
         ),
         (
             "raft --instance three-to-one --refinement",
-            "--scenario does not go with --refinement",
+            "a scenario does not go with --refinement",
         ),
         ("raft --compactors 1", "--compactors needs --refinement"),
         ("multi-paxos --slot 2", "--slot needs --refinement"),

@@ -100,7 +100,10 @@ fn list_takes_one_line_for_each_instance_and_mutant() {
     assert_eq!(indented.count(), items);
     assert!(text.lines().count() < items + 15);
     assert!(text.lines().all(|line| line.chars().count() <= 80));
-    assert!(printed("list raft --verbose").contains("flags: --refinement"));
+    assert!(
+        printed("list raft --verbose")
+            .contains("flags: --commands 0 --lost-writes none --refinement")
+    );
 }
 
 #[test]
