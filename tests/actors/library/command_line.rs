@@ -45,7 +45,7 @@ fn a_checker_without_overflow_checks_passes_nothing_until_the_user_gives_them_up
         let wrapping = [quorate::increment, |number: u8| number.wrapping_add(1)];
         let walk = "simulate paxos --seeds 1";
         assert_eq!(status(&checked, walk), ExitCode::SUCCESS);
-        for arguments in ["", "check paxos", "mutants", "sample paxos", walk] {
+        for arguments in [walk, "", "check paxos", "mutants", "sample paxos"] {
             assert_eq!(status(&wrapping, arguments), ExitCode::from(3));
         }
         let given_up = format!("{walk} --without-overflow-checks");
