@@ -270,6 +270,20 @@ impl Case {
         }
     }
 
+    /// Lets only a start set a timer and stay at level 0, so that a bound can hide all other timers.
+    #[must_use]
+    pub fn with_quiet_first_level(mut self) -> Self {
+        for actor in &mut self.actors {
+            for (&(level, input), effects) in Arc::make_mut(&mut actor.rules) {
+                let sets_timer = effects.iter().any(|it| matches!(it, Effect::Set { .. }));
+                if level == 0 && input != Input::Start && sets_timer {
+                    effects.push(Effect::Become(1));
+                }
+            }
+        }
+        self
+    }
+
     /// Each model that allows one more kind of fault.
     pub fn with_more_faults(&self) -> Vec<Self> {
         let mut all = Vec::new();

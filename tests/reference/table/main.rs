@@ -487,9 +487,13 @@ fn a_pass_with_some_durations_missing_agrees_with_the_reference() {
     let check = |task: &Task| {
         let mut mixed = task.clone();
         mixed.case.remove_first_durations();
-        mixed.seen = None;
         let of_mixed = checked(&phased(&mixed), &mixed);
-        let mut verdicts = checked(&phased(task), task);
+        let mut timed = task.clone();
+        // Only a check that decides everything claims to have seen each tuple.
+        if of_mixed.iter().all(|it| it.holds.is_some()) {
+            timed.seen = None;
+        }
+        let mut verdicts = checked(&phased(&timed), &timed);
         for passed in of_mixed.into_iter().filter(|it| it.holds == Some(true)) {
             if passed.name != "witness" {
                 verdicts.retain(|it| it.name != passed.name);
@@ -499,6 +503,7 @@ fn a_pass_with_some_durations_missing_agrees_with_the_reference() {
         verdicts
     };
     Row {
+        case: |random| (TIMED.case)(random).with_quiet_first_level(),
         runs: claims::runs_with_late_timers,
         check,
         ..TIMED
