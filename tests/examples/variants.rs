@@ -4,7 +4,7 @@ use std::process::{Command, ExitCode};
 
 use quorate::protocol::ProcessSet;
 use quorate::raft::{Configuration, Purpose, Rules, Term};
-use quorate_actors::{Variant, mutants, raft};
+use quorate_actors::{Variant, raft};
 use quorate_test_support::{Text, checking_output, status_and_text, succeeds};
 
 const FLEXIBLE_QUORUMS: &str = env!("CARGO_BIN_EXE_flexible-quorums");
@@ -117,7 +117,7 @@ fn the_checks_of_the_example_find_figure_8() {
 
 #[test]
 fn the_first_check_of_the_example_finds_a_copy_that_counts_before_its_sync() {
-    let mut all = quorate_actors::raft::mutants::without_clients().into_iter();
+    let mut all = raft::mutants::without_clients().into_iter();
     let mut code = all
         .find(|it| it.name == "counts-unsynced-entries")
         .unwrap()

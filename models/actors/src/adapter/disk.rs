@@ -20,6 +20,7 @@ use super::{Message, MessageOf, Node};
 const SYNC: &str = "sync";
 
 type Action<P> = ActorModelAction<MessageOf<P>, <P as Protocol>::Timer, ()>;
+type CommandOf<P> = Command<MessageOf<P>, <P as Protocol>::Timer, (), <Node<P> as Actor>::Storage>;
 
 /// The writes that can be unsynced at a crash.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
@@ -141,8 +142,11 @@ pub fn buffered<P: Protocol + Clone>(
     action: Action<P>,
     out: &mut Out<Node<P>>,
 ) {
+    let is_sync = matches!(action, ActorModelAction::SelectRandom { .. });
+    let lazy = disk.pending().take_while(|it| !it.forced).count();
+    let earlier = lazy.saturating_sub(is_sync.into());
     disk.step(node, state, (Some(action), 1), true, out);
-    schedule_sync((node, lost), disk, state, out);
+    schedule_sync((node, lost), disk, earlier, state, out);
 }
 
 /// Starts a process of an exhaustive search from what is `saved`. A crash can lose the writes of
@@ -156,21 +160,31 @@ pub fn start_buffered<P: Protocol + Clone>(
     let mut state = Cow::Owned(node.protocol.initial(node.me));
     let input = node.start(saved, out);
     disk.handle(node, &mut state, (Some(input), 0), true, out);
-    schedule_sync((node, lost), disk, &mut state, out);
+    schedule_sync((node, lost), disk, 0, &mut state, out);
     state.into_owned()
 }
 
-/// Ends a step: syncs the writes that `lost` spares, and leaves the others to a random choice.
+/// Ends a step: syncs the writes that `lost` spares, and leaves the others to a random choice. The
+/// queue begins with `earlier` lazy records of earlier steps.
 fn schedule_sync<P: Protocol + Clone>(
     (node, lost): (&Node<P>, LostWrites),
     disk: &mut Disk<P>,
+    earlier: usize,
     state: &mut Cow<'_, P::State>,
     out: &mut Out<Node<P>>,
 ) {
-    // A sync may release a message, which a crash can then separate from the next record.
-    while lost == LostWrites::Lazy && !has_sent(out) && disk.hold_back.pending().any(|it| it.forced)
-    {
-        disk.step(node, state, (None, 1), true, out);
+    if lost == LostWrites::Lazy && !has_sent::<P>(out) {
+        let mut synced = 0;
+        while disk.hold_back.pending().any(|it| it.forced) {
+            let known = out.len();
+            disk.step(node, state, (None, 1), true, out);
+            synced += 1;
+            // A crash can separate a message of this step from the step's next record. The earlier
+            // records could also have been synced before the step, so their messages add no run.
+            if synced > earlier && has_sent::<P>(&out[known..]) {
+                break;
+            }
+        }
     }
     let client = super::client(&node.protocol);
     let report = |it| out.send(client, Message::Observation(it));
@@ -182,8 +196,8 @@ fn schedule_sync<P: Protocol + Clone>(
     }
 }
 
-fn has_sent<P: Protocol + Clone>(out: &Out<Node<P>>) -> bool {
-    out.iter().any(|command| match command {
+fn has_sent<P: Protocol + Clone>(commands: &[CommandOf<P>]) -> bool {
+    commands.iter().any(|command| match command {
         Command::Send(_, message) => !matches!(message, Message::Observation(_)),
         _ => false,
     })
