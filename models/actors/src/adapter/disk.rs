@@ -149,6 +149,19 @@ pub fn buffered<P: Protocol + Clone>(
     schedule_sync((node, lost), disk, earlier, state, out);
 }
 
+/// Like [`buffered`], but a sync that takes no time continues after it has released a message. **No
+/// crash then separates that message from the step's later forced records.**
+pub fn buffered_with_whole_syncs<P: Protocol + Clone>(
+    (node, lost): (&Node<P>, LostWrites),
+    disk: &mut Disk<P>,
+    state: &mut Cow<'_, P::State>,
+    action: Action<P>,
+    out: &mut Out<Node<P>>,
+) {
+    disk.step(node, state, (Some(action), 1), true, out);
+    schedule_sync((node, lost), disk, usize::MAX, state, out);
+}
+
 /// Starts a process of an exhaustive search from what is `saved`. A crash can lose the writes of
 /// this step, like those of any other.
 pub fn start_buffered<P: Protocol + Clone>(
@@ -165,7 +178,7 @@ pub fn start_buffered<P: Protocol + Clone>(
 }
 
 /// Ends a step: syncs the writes that `lost` spares, and leaves the others to a random choice. The
-/// queue begins with `earlier` lazy records of earlier steps.
+/// messages that the first `earlier` records release do not end a sync.
 fn schedule_sync<P: Protocol + Clone>(
     (node, lost): (&Node<P>, LostWrites),
     disk: &mut Disk<P>,

@@ -14,7 +14,7 @@ use quorate::protocol::{ProcessId, Protocol};
 use quorate::replication::Ticket;
 use quorate::timing::FALLBACK_TIMEOUT;
 use quorate_actors::adapter::{self, DefaultTimeouts, Node};
-use quorate_actors::faults::{Disk, Disks, buffered, start_buffered};
+use quorate_actors::faults::{Disk, Disks, buffered_with_whole_syncs, start_buffered};
 use stateright::actor::{Actor, ActorModelAction, Command, Envelope, Id, Out};
 
 use super::objects::{ClientOutput, ClientRequest, Reply};
@@ -289,7 +289,8 @@ impl<P: Replicated> Site<P> {
         let (mut process, mut commands) = (Cow::Borrowed(&site.process), Out::new());
         match (self.disks, action) {
             (Some(lost), action) => {
-                buffered(
+                // The promise `at-once` would take a wait for a replica's own disk for a wait for a peer.
+                buffered_with_whole_syncs(
                     (&self.node, lost),
                     &mut site.disk,
                     &mut process,
