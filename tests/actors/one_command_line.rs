@@ -75,11 +75,12 @@ const FOR_FEW_CHECKS: &[Row] = &[
     ("check", 0, &["✓", "Passed"]),
     ("check MODEL --deep", 0, &["✓ safety", "Passed"]),
     ("mutants", 0, &["found", "--mutant BUG"]),
-    ("list", 0, &["Instances", "BUG"]),
+    ("list", 0, &["Instances:", "BUG"]),
 ];
 
 #[rustfmt::skip]
 const FOR_MANY_CHECKS: &[Row] = &[
+    ("list MODEL", 0, &["Instances (* is checked only on request):"]),
     ("list", 0, &["Models:", "multi-paxos"]),
     ("--except paxos --except raft --except multi-paxos --stop-at-states 1", 3, &["Two-phase commit", "? Not shown", "UNDECIDED"]),
 ];
