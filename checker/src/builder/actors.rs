@@ -257,6 +257,13 @@ where
         self
     }
 
+    /// Says which writes a crash loses, if the actors model their disks themselves.
+    #[doc(hidden)]
+    pub fn with_own_disks(mut self, assumption: &'static str) -> Self {
+        self.check.own_disks = Some(assumption);
+        self
+    }
+
     #[track_caller]
     fn typed(mut self, name: &'static str, condition: Condition<ActorModel<A, C, H>>) -> Self {
         self.check.scopes.typed.push(name);

@@ -14,7 +14,7 @@ use crate::Check;
 pub use crate::adapter::disk::LostWrites;
 // These are public for copies of the service, and may change in any release.
 #[doc(hidden)]
-pub use crate::adapter::disk::{Disk, buffered, buffered_with_whole_syncs, start_buffered};
+pub use crate::adapter::disk::{Disk, buffered, start_buffered};
 use crate::adapter::{MessageOf, Node, disk};
 
 mod links;

@@ -191,6 +191,8 @@ pub struct Case {
     pub is_lossy: bool,
     /// How many actors may be down at once.
     pub crashes: usize,
+    /// Whether a `Save` is a record that a crash can lose until it is synced.
+    pub has_disks: bool,
     has_history: bool,
 }
 
@@ -233,6 +235,7 @@ impl Case {
             transport: one_of(random, &TRANSPORTS),
             is_lossy: chance(random, 40),
             crashes: one_of(random, &[0, 0, 0, 1, 1, 2]),
+            has_disks: false,
             has_history: chance(random, 30),
         };
         if chance(random, 30) {
@@ -282,6 +285,36 @@ impl Case {
             }
         }
         self
+    }
+
+    /// Turns the actors into processes with disks. Their levels only rise, so that they write
+    /// finitely many records. A message separates any two records of one step.
+    #[must_use]
+    pub fn with_disks(mut self, random: &mut Rng) -> Self {
+        self.has_disks = true;
+        self.has_history = false;
+        self.is_symmetric = false;
+        for actor in &mut self.actors {
+            for (&(level, input), effects) in Arc::make_mut(&mut actor.rules) {
+                let rises = effects.iter().any(|it| matches!(it, Effect::Become(_)));
+                effects.retain(|it| {
+                    matches!(
+                        it,
+                        Effect::Send(..) | Effect::Set { .. } | Effect::Cancel(_)
+                    )
+                });
+                if rises && level < TOP_LEVEL {
+                    let at = random.usize(..=effects.len());
+                    effects.splice(at..at, records(random, level, input));
+                }
+            }
+        }
+        self
+    }
+
+    /// Whether the messages after a record wait for it. Each actor has lazy records at another level.
+    pub fn is_forced(writer: Id, record: &State) -> bool {
+        usize::from(record.level) + usize::from(writer) != usize::from(TOP_LEVEL)
     }
 
     /// Each model that allows one more kind of fault.
@@ -481,6 +514,22 @@ fn flap(random: &mut Rng, rules: &mut Rules) {
     }
     rules.insert((1, Input::Timer(1)), back);
     rules.insert((0, cause), vec![Effect::Become(TOP_LEVEL)]);
+}
+
+/// Raises the level once or twice, and mostly records it.
+fn records(random: &mut Rng, level: u8, input: Input) -> Vec<Effect> {
+    let mut effects = vec![Effect::Become(level + 1)];
+    if chance(random, 80) {
+        effects.push(Effect::Save);
+    }
+    if level + 2 <= TOP_LEVEL && input != Input::Message(LAST_MESSAGE) && random.bool() {
+        effects.extend([
+            Effect::Send(Target::Others, LAST_MESSAGE),
+            Effect::Become(level + 2),
+            Effect::Save,
+        ]);
+    }
+    effects
 }
 
 fn set(random: &mut Rng, timer: u8) -> Effect {

@@ -25,6 +25,8 @@ pub enum Event {
     Crash(usize),
     /// An actor restarts.
     Recover(usize),
+    /// An actor's oldest unsynced record becomes durable.
+    Sync(usize),
     /// The processes split into two groups.
     Partition,
     /// Faults end.
@@ -60,9 +62,20 @@ pub(crate) struct Local {
     pub is_crashed: bool,
 }
 
+/// A record that a crash would lose.
+#[derive(Clone, Debug, Eq, Hash, PartialEq)]
+pub(crate) struct Unsynced {
+    pub writer: Id,
+    record: State,
+    /// The messages that wait for the record.
+    held: BTreeSet<Envelope<u8>>,
+}
+
 #[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
 pub(crate) struct World {
     pub locals: Vec<Local>,
+    /// Sorted by writer. Each writer's oldest record comes first.
+    pub unsynced: Vec<Unsynced>,
     pub history: History,
     /// The messages that have yet to arrive. Those of one link are in the order of their sending.
     pub owed: Vec<Envelope<u8>>,
@@ -111,7 +124,7 @@ impl World {
         let at = match event {
             Event::Deliver(envelope) => envelope.dst.into(),
             Event::Timeout(at, _) | Event::Choose(at, _) => at,
-            Event::Crash(at) | Event::Recover(at) => at,
+            Event::Crash(at) | Event::Recover(at) | Event::Sync(at) => at,
             _ => unreachable!("no actor takes this step"),
         };
         let id = Id::from(at);
@@ -140,7 +153,14 @@ impl World {
                 local.is_crashed = false;
                 state = Cow::Owned(actor.on_start(id, &local.storage, &mut out));
             }
+            Event::Sync(_) => {
+                let oldest = self.unsynced.iter().position(|it| it.writer == id);
+                let synced = self.unsynced.remove(oldest.expect("a record is unsynced"));
+                local.storage = Some(synced.record);
+                self.owed.extend(synced.held);
+            }
             _ => {
+                self.unsynced.retain(|it| it.writer != id);
                 local.is_crashed = true;
                 local.is_choosing = false;
                 local.timers = [None; 2];
@@ -156,7 +176,15 @@ impl World {
             match command {
                 Command::Send(dst, msg) => {
                     case.record(&mut self.history, msg, (src, false));
-                    self.owed.push(Envelope { src, dst, msg });
+                    let envelope = Envelope { src, dst, msg };
+                    let last_forced = self
+                        .unsynced
+                        .iter_mut()
+                        .rfind(|it| it.writer == src && Case::is_forced(src, &it.record));
+                    match last_forced {
+                        Some(unsynced) => _ = unsynced.held.insert(envelope),
+                        None => self.owed.push(envelope),
+                    }
                 }
                 Command::SetTimer(timer, range) => {
                     let range = (range.start.as_millis() as u8, range.end.as_millis() as u8);
@@ -164,6 +192,14 @@ impl World {
                 }
                 Command::CancelTimer(timer) => local.timers[usize::from(timer)] = None,
                 Command::ChooseRandom(..) => local.is_choosing = true,
+                Command::Save(record) if case.has_disks => {
+                    self.unsynced.push(Unsynced {
+                        writer: src,
+                        record,
+                        held: BTreeSet::new(),
+                    });
+                    self.unsynced.sort_by_key(|it| it.writer);
+                }
                 Command::Save(state) => local.storage = Some(state),
             }
         }

@@ -2,6 +2,7 @@
 //! runs that this way claims to cover. `laws.rs` compares it with the reference on random models.
 //!
 //! A new search, wrapper or reduction needs a row here, and a bug in `tools/planted` that its row finds.
+//! `disks.rs` has the row that needs a `Protocol`.
 
 mod calls;
 mod claims;

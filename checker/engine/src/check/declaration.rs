@@ -41,6 +41,8 @@ pub struct Declaration<M: Model> {
     pub assumed: Assumed,
     /// For an `ActorModel`, the `Disks` that replace Stateright's atomic ones.
     disks: Option<Arc<dyn Any + Send + Sync>>,
+    /// Which writes a crash loses, if the actors model their disks themselves.
+    pub own_disks: Option<&'static str>,
     pub(super) guarded_parts: Option<GuardedParts>,
     /// Set if the model is known to be an `ActorModel`.
     as_actors: Option<fn(&Self) -> Synchrony>,
@@ -84,6 +86,7 @@ impl<M: Checkable> Declaration<M> {
             scopes: Scopes::default(),
             assumed: Assumed::default(),
             disks: None,
+            own_disks: None,
             guarded_parts: None,
             as_actors: None,
             allows_subsumption: false,
@@ -291,6 +294,9 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
 
     fn phased(&self) -> PartialSynchrony<A, C, H> {
         let mut model = PartialSynchrony::new(Arc::clone(&self.model));
+        if let Some(assumption) = self.own_disks {
+            model.disks = assumption;
+        }
         if let Some(disks) = self
             .disks
             .as_deref()

@@ -145,21 +145,14 @@ pub fn buffered<P: Protocol + Clone>(
     let is_sync = matches!(action, ActorModelAction::SelectRandom { .. });
     let lazy = disk.pending().take_while(|it| !it.forced).count();
     let earlier = lazy.saturating_sub(is_sync.into());
+    // A forced record that an earlier step has left unsynced follows a message of that step. A crash
+    // can therefore separate it from the record that this sync ends.
+    let stops_before_forced = is_sync && disk.pending().skip(1).any(|it| it.forced);
     disk.step(node, state, (Some(action), 1), true, out);
-    schedule_sync((node, lost), disk, earlier, state, out);
-}
-
-/// Like [`buffered`], but a sync that takes no time continues after it has released a message. **No
-/// crash then separates that message from the step's later forced records.**
-pub fn buffered_with_whole_syncs<P: Protocol + Clone>(
-    (node, lost): (&Node<P>, LostWrites),
-    disk: &mut Disk<P>,
-    state: &mut Cow<'_, P::State>,
-    action: Action<P>,
-    out: &mut Out<Node<P>>,
-) {
-    disk.step(node, state, (Some(action), 1), true, out);
-    schedule_sync((node, lost), disk, usize::MAX, state, out);
+    if lost == LostWrites::Lazy && !stops_before_forced {
+        sync_at_once(node, disk, earlier, state, out);
+    }
+    offer_sync(node, disk, out);
 }
 
 /// Starts a process of an exhaustive search from what is `saved`. A crash can lose the writes of
@@ -173,32 +166,40 @@ pub fn start_buffered<P: Protocol + Clone>(
     let mut state = Cow::Owned(node.protocol.initial(node.me));
     let input = node.start(saved, out);
     disk.handle(node, &mut state, (Some(input), 0), true, out);
-    schedule_sync((node, lost), disk, 0, &mut state, out);
+    if lost == LostWrites::Lazy {
+        sync_at_once(node, disk, 0, &mut state, out);
+    }
+    offer_sync(node, disk, out);
     state.into_owned()
 }
 
-/// Ends a step: syncs the writes that `lost` spares, and leaves the others to a random choice. The
-/// messages that the first `earlier` records release do not end a sync.
-fn schedule_sync<P: Protocol + Clone>(
-    (node, lost): (&Node<P>, LostWrites),
+/// Syncs the forced records that a step waits for before it sends anything. The messages that the
+/// first `earlier` records release do not end this sync.
+fn sync_at_once<P: Protocol + Clone>(
+    node: &Node<P>,
     disk: &mut Disk<P>,
     earlier: usize,
     state: &mut Cow<'_, P::State>,
     out: &mut Out<Node<P>>,
 ) {
-    if lost == LostWrites::Lazy && !has_sent::<P>(out) {
-        let mut synced = 0;
-        while disk.hold_back.pending().any(|it| it.forced) {
-            let known = out.len();
-            disk.step(node, state, (None, 1), true, out);
-            synced += 1;
-            // A crash can separate a message of this step from the step's next record. The earlier
-            // records could also have been synced before the step, so their messages add no run.
-            if synced > earlier && has_sent::<P>(&out[known..]) {
-                break;
-            }
+    if has_sent::<P>(out) {
+        return;
+    }
+    let mut synced = 0;
+    while disk.hold_back.pending().any(|it| it.forced) {
+        let known = out.len();
+        disk.step(node, state, (None, 1), true, out);
+        synced += 1;
+        // A crash can separate a message of this step from the step's next record. The earlier
+        // records could also have been synced before the step, so their messages add no run.
+        if synced > earlier && has_sent::<P>(&out[known..]) {
+            break;
         }
     }
+}
+
+/// Ends a step, and leaves the unsynced writes to a random choice.
+fn offer_sync<P: Protocol + Clone>(node: &Node<P>, disk: &Disk<P>, out: &mut Out<Node<P>>) {
     let client = super::client(&node.protocol);
     let report = |it| out.send(client, Message::Observation(it));
     node.assertions.observe_queue(&disk.hold_back, report);

@@ -268,7 +268,7 @@ or in brackets in a table, is the length of a shortest counterexample.
 | states | The number of states that the search has kept. |
 
 * An asterisk marks a session guarantee with one order of writes for all sessions (`-in-one-order`).
-* *Immediate* means available without waiting for another process or for a disk.
+* *Immediate* means available without waiting for another process. A replica may wait for its own disk.
 * Counters, sets and write-once registers are checked against six consistency models. The others are defined only for
   read/write registers.
 * Without hinted handoff, the quorum registers never resend a version to the replicas outside its quorum. A node of the

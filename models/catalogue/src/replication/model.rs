@@ -145,7 +145,10 @@ fn with_faults<P: Replicated>(
     if is_asynchronous {
         model = model.lossy_network(LossyNetwork::Yes);
     }
-    let check = with_explanations(model.max_crashes(usize::from(scenario.restarts)), protocol);
+    let mut check = with_explanations(model.max_crashes(usize::from(scenario.restarts)), protocol);
+    if let Some(lost) = scenario.lost_writes {
+        check = check.with_own_disks(lost.assumption());
+    }
     explain_states(check, &protocol.protocol, &[Promise::SameAtEveryMoment])
 }
 
@@ -157,7 +160,9 @@ fn safety<P: Replicated>(mut check: Unphased<P>, protocol: &P, scenario: &Scenar
             Promise::Consistency(model) => check.invariant(name, |it| {
                 it.history(move |history| history.satisfies(model, P::OBJECTS))
             }),
-            Promise::AtOnce => check.invariant(name, |it| it.history(History::is_answered)),
+            Promise::AtOnce => check.invariant(name, |it| {
+                it.each_actor(State::waits_for_others, |waits, _| !waits)
+            }),
             Promise::SameAtEveryMoment => check.always(name, move |actors, _| {
                 are_equal(
                     &protocol,

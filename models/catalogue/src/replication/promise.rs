@@ -17,7 +17,7 @@ pub enum Promise {
     Consistency(Consistency),
     /// If a process stays up, it eventually responds to each request.
     Available,
-    /// Each request is answered in the step that receives it, without contacting another process.
+    /// A process answers each request by itself. It may wait only for its own disk.
     AtOnce,
     /// All replicas eventually become equal and stay equal.
     Convergent,

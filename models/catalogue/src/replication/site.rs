@@ -14,7 +14,7 @@ use quorate::protocol::{ProcessId, Protocol};
 use quorate::replication::Ticket;
 use quorate::timing::FALLBACK_TIMEOUT;
 use quorate_actors::adapter::{self, DefaultTimeouts, Node};
-use quorate_actors::faults::{Disk, Disks, buffered_with_whole_syncs, start_buffered};
+use quorate_actors::faults::{Disk, Disks, buffered, start_buffered};
 use stateright::actor::{Actor, ActorModelAction, Command, Envelope, Id, Out};
 
 use super::objects::{ClientOutput, ClientRequest, Reply};
@@ -141,6 +141,13 @@ impl<P: Replicated> State<P> {
             Self::Site(site) => Some(site),
             Self::Clients { .. } => None,
         }
+    }
+
+    /// Whether a request is unanswered although the process's disk has nothing left to sync. The
+    /// process then needs a message or a timeout.
+    pub fn waits_for_others(&self) -> bool {
+        self.site()
+            .is_some_and(|site| !site.waiting.is_empty() && site.disk.unsynced() == 0)
     }
 
     /// Whether this actor will ignore `message` from now on.
@@ -289,8 +296,7 @@ impl<P: Replicated> Site<P> {
         let (mut process, mut commands) = (Cow::Borrowed(&site.process), Out::new());
         match (self.disks, action) {
             (Some(lost), action) => {
-                // The promise `at-once` would take a wait for a replica's own disk for a wait for a peer.
-                buffered_with_whole_syncs(
+                buffered(
                     (&self.node, lost),
                     &mut site.disk,
                     &mut process,

@@ -1,5 +1,7 @@
 //! The runs of an `ActorModel`, from "Default fairness" in `docs/your-own/own-models.md`.
 
+use itertools::Itertools;
+
 use super::{Class, Duty, Step};
 use crate::generator::{Case, Transport};
 use crate::world::{Clock, Event, World};
@@ -45,6 +47,9 @@ pub(super) fn steps(case: &Case, world: &World) -> Vec<Step> {
             Event::Choose(actor, option),
             Duty::Weak(Class::Choice(actor)),
         );
+    }
+    for writer in world.unsynced.iter().map(|it| it.writer.into()).dedup() {
+        add(Event::Sync(writer), Duty::Weak(Class::Choice(writer)));
     }
     let down = world.down();
     for actor in 0..case.actors.len() {

@@ -182,7 +182,7 @@ pub fn all() -> Vec<Instance<Parameters>> {
                         READ_YOUR_WRITES_IN_ONE_ORDER,
                         WRITES_FOLLOW_READS,
                         MONOTONIC_READS_IN_ONE_ORDER,
-                        Available,
+                        AtOnce,
                     ],
                     ..Scenario::default()
                 },
