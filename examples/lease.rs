@@ -1,16 +1,16 @@
-//! A server grants a lease to one client at a time. Its safety depends on clocks and delays.
+//! A server grants a lease to one client at a time. Its safety depends on clocks, but not on delays.
 //!
-//! `cargo run -p quorate-checker-examples --example lease -- request sample --delay-ms 1..20`
+//! `cargo run -p quorate-checker-examples --example lease -- request`
 //!
-//! With `request`, a client counts its lease from when it asked, which is safe. With `arrival`, it counts
-//! from when the grant arrived. A slow grant then overlaps with a fast one, which only `sample` detects.
+//! With `request`, a client counts its lease from when it asked, which is safe. With `arrival`, it
+//! counts from when the grant arrived. A slow grant then overlaps with a fast one.
 
 use std::borrow::Cow;
 use std::process::ExitCode;
 use std::time::Duration;
 
 use quorate_checker::ModelCheck;
-use quorate_checker::stateright::actor::{Actor, ActorModel, Id, Out};
+use quorate_checker::stateright::actor::{Actor, ActorModel, Id, Network, Out};
 
 const MS: Duration = Duration::from_millis(1);
 
@@ -119,7 +119,11 @@ fn main() -> ExitCode {
         counts_from_arrival: from == "arrival",
     };
     let holds = |state: &State| *state == State::Holding;
-    ModelCheck::erased(ActorModel::new((), ()).actors([Process::Server, client(), client()]))
+    // A client could mistake a duplicate of an old grant for a new one.
+    let model = ActorModel::new((), ())
+        .actors([Process::Server, client(), client()])
+        .init_network(Network::new_unordered_nonduplicating([]));
+    ModelCheck::erased(model)
         .name("lease")
         .actor_names(["the server", "client 1", "client 2"])
         .invariant("one holder", |it| {
@@ -130,6 +134,5 @@ fn main() -> ExitCode {
         })
         .partial_synchrony()
         .timed_from_start()
-        .assume_no_transient_faults()
         .main_with_args([format!("lease {from}")].into_iter().chain(arguments))
 }

@@ -5,6 +5,10 @@
 //! the same seed gives the same run. Each process runs on the same [`Driver`] as in the model
 //! checker and in a real node.
 //!
+//! If the protocol has [clock assumptions](Protocol::clock_assumptions), the expiry of a never-early
+//! timer lets its duration pass. A process then fires its overdue never-late timers before it takes
+//! any other step.
+//!
 //! ```
 //! use quorate::cluster::Cluster;
 //! use quorate::paxos::{Output, Paxos, Quorums, Request};
@@ -30,6 +34,10 @@ use fastrand::Rng;
 
 use crate::protocol::{DiskState, Driver, Input, Outside, ProcessId, Protocol, RecordOf};
 
+mod clock;
+
+use clock::Clock;
+
 /// A message in flight.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Envelope<M> {
@@ -53,6 +61,8 @@ pub struct Cluster<P: Protocol> {
     pub disks_are_slow: bool,
     keeps_disks: bool,
     chance: Rng,
+    /// Set if the protocol has clock assumptions.
+    clock: Option<Clock<P>>,
 }
 
 struct Machine<P: Protocol> {
@@ -68,6 +78,7 @@ struct Around<'a, P: Protocol> {
     outputs: &'a mut Vec<(ProcessId, P::Output)>,
     /// `None` in a cluster without disks.
     disk: Option<&'a mut P::Durable>,
+    clock: Option<&'a mut Clock<P>>,
 }
 
 impl<P: Protocol> Outside<P> for Around<'_, P> {
@@ -80,9 +91,13 @@ impl<P: Protocol> Outside<P> for Around<'_, P> {
         self.outputs.push((self.me, output));
     }
 
-    // Timers need no tracking, because `Cluster::timers` derives them from the process's state.
-    fn set_timer(&mut self, _: P::Timer) {}
+    fn set_timer(&mut self, timer: P::Timer) {
+        if let Some(clock) = &mut self.clock {
+            clock.note_set(timer);
+        }
+    }
 
+    // `Cluster::timers` derives the running timers from the process's state.
     fn cancel_timer(&mut self, _: P::Timer) {}
 
     fn record_durable(&mut self, record: RecordOf<P>) {
@@ -164,6 +179,7 @@ impl<P: Protocol> Cluster<P> {
         };
         let mut cluster = Self {
             processes: (0..protocol.processes()).map(machine).collect(),
+            clock: protocol.clock_assumptions().map(Clock::new),
             protocol,
             in_flight: VecDeque::new(),
             outputs: Vec::new(),
@@ -224,7 +240,7 @@ impl<P: Protocol> Cluster<P> {
             "{timer:?} is not set at {}",
             self.protocol.name(process)
         );
-        self.step(process, Input::Timeout(timer));
+        self.fire(process, timer);
     }
 
     /// Delivers a message, which need not be in flight. It is dropped if the receiver is down, or
@@ -249,6 +265,7 @@ impl<P: Protocol> Cluster<P> {
 
     /// Makes up to `count` pending records of a process durable, oldest first.
     pub fn flush(&mut self, process: ProcessId, count: usize) {
+        self.fire_overdue(process);
         self.drive(process, |protocol, driver, around| {
             if let Some(driver) = driver {
                 let count = count.min(driver.hold_back.len());
@@ -328,7 +345,7 @@ impl<P: Protocol> Cluster<P> {
             }
             3 => {
                 let (process, timer) = timers.swap_remove(which);
-                self.step(process, Input::Timeout(timer.clone()));
+                self.fire(process, timer.clone());
                 Event::Expired(process, timer)
             }
             4 => {
@@ -357,8 +374,40 @@ impl<P: Protocol> Cluster<P> {
         });
     }
 
+    fn fire(&mut self, process: ProcessId, timer: P::Timer) {
+        let Some(clock) = &mut self.clock else {
+            return self.step(process, Input::Timeout(timer));
+        };
+        clock.wait_for(process, &timer);
+        let deadlines = clock.deadlines(process, &timer);
+        self.fire_overdue(process);
+        // An overdue timer may have been this one, or may have cancelled or restarted it.
+        let is_same = |clock: &Clock<P>| clock.deadlines(process, &timer) == deadlines;
+        if self.clock.as_ref().is_some_and(is_same) && self.timers(process).contains(&timer) {
+            self.step_at_once(process, Input::Timeout(timer));
+        }
+    }
+
+    #[inline]
+    fn fire_overdue(&mut self, process: ProcessId) {
+        let Some(clock) = &self.clock else {
+            return;
+        };
+        for timer in clock.overdue(process) {
+            if self.timers(process).contains(&timer) {
+                self.step_at_once(process, Input::Timeout(timer));
+            }
+        }
+    }
+
     #[inline]
     fn step(&mut self, process: ProcessId, input: Input<P>) {
+        self.fire_overdue(process);
+        self.step_at_once(process, input);
+    }
+
+    #[inline]
+    fn step_at_once(&mut self, process: ProcessId, input: Input<P>) {
         self.drive(process, |protocol, driver, around| {
             if let Some(driver) = driver {
                 driver.step(protocol, around.me, input, around);
@@ -379,10 +428,17 @@ impl<P: Protocol> Cluster<P> {
             in_flight: &mut self.in_flight,
             outputs: &mut self.outputs,
             disk: self.keeps_disks.then_some(disk),
+            clock: self.clock.as_mut(),
         };
         act(&self.protocol, driver, &mut around);
-        if let (Some(driver), false) = (driver, self.disks_are_slow) {
+        let Some(driver) = driver else {
+            return;
+        };
+        if !self.disks_are_slow {
             driver.all_durable(&self.protocol, process, &mut around);
+        }
+        if let Some(clock) = &mut self.clock {
+            clock.start_timers(&self.protocol, process, &driver.state);
         }
     }
 }

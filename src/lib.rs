@@ -55,6 +55,10 @@
 //! 5. **Restart after a crash.** Deliver nothing to a process that is down. A crash loses the state
 //!    and the queue, so begin again at rule 1. Records that were not yet reported durable may be
 //!    lost, but the surviving records must be a prefix of those written.
+//! 6. **Keep the clock assumptions**, if the protocol
+//!    [has any](protocol::Protocol::clock_assumptions). Read the time after an input has arrived
+//!    and before its step, from a clock that also runs while the machine is suspended. First fire
+//!    each never-late timer that has expired by that time. Start the step's timers at that time.
 //!
 //! The network may lose, duplicate and reorder messages. Outputs are delivered at least once, so
 //! the application must tolerate duplicates.

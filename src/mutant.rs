@@ -9,7 +9,8 @@ use core::fmt::{self, Debug};
 
 use crate::codec;
 use crate::protocol::{
-    Effect, EffectList, Effects, Input, LogEvent, ProcessId, Protocol, RecordOf, TimerKind,
+    ClockAssumptions, Effect, EffectList, Effects, Input, LogEvent, ProcessId, Protocol, RecordOf,
+    TimerKind,
 };
 use crate::timing::Durations;
 
@@ -150,6 +151,14 @@ impl<P: Protocol> Protocol for Mutated<P> {
 
     fn default_timeout(&self, state: &P::State, timer: &P::Timer) -> Option<Durations> {
         self.protocol.default_timeout(state, timer)
+    }
+
+    fn clock_assumptions(&self) -> Option<ClockAssumptions<P::Timer>> {
+        self.protocol.clock_assumptions()
+    }
+
+    fn has_leases(&self) -> bool {
+        self.protocol.has_leases()
     }
 
     fn claims_leadership(&self, message: &P::Message) -> bool {

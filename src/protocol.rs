@@ -19,6 +19,7 @@ use serde::{Deserialize, Serialize};
 use crate::codec;
 
 pub(crate) mod alarm;
+mod clocks;
 mod driver;
 mod hold_back;
 mod permutation;
@@ -27,6 +28,7 @@ mod step;
 mod timers;
 mod value_checks;
 
+pub use clocks::ClockAssumptions;
 pub use driver::{Driver, Outside};
 pub use hold_back::{CarryOut, HoldBack, Holding, Pending, Release};
 pub use permutation::{PerProcess, Permutation, Permute};
@@ -84,7 +86,8 @@ impl<T> Data for T where
 ///
 /// `step` must be deterministic: its result depends only on its arguments.
 ///
-/// A protocol that wraps another should also forward the two methods that have defaults.
+/// A protocol that wraps another should also forward the methods that have defaults. It must
+/// forward [`Protocol::clock_assumptions`].
 ///
 /// In this example, one process sends a number and the other doubles it. Neither uses a disk or a
 /// timer:
@@ -216,10 +219,25 @@ pub trait Protocol {
         None
     }
 
+    /// The timers on which the protocol's safety depends. By default, there are none.
+    ///
+    /// These timers always last for their [`default_timeout`](Self::default_timeout), so that no
+    /// setting of a node can depart from the durations that were checked.
+    fn clock_assumptions(&self) -> Option<ClockAssumptions<Self::Timer>> {
+        None
+    }
+
     /// Panics if `state` violates an assumption of the protocol's own code. The model checker calls
     /// this after every step, in every build profile, and a node never does.
     fn assert_consistent(&self, state: &Self::State) {
         let _ = state;
+    }
+
+    /// Whether this is Raft with leases, on which a node's peers and its store must agree. This may
+    /// change in any release.
+    #[doc(hidden)]
+    fn has_leases(&self) -> bool {
+        false
     }
 
     /// Whether a node may drop `message` to turn away from its sender: it comes from a leader or a

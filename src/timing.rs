@@ -20,6 +20,7 @@ use core::num::NonZeroU16;
 use core::ops::RangeInclusive;
 use core::time::Duration;
 
+use crate::protocol::Protocol;
 use crate::replicated_log;
 
 /// The throughput of the slowest supported network link, in bytes per second. This is 2 Mbit/s,
@@ -40,6 +41,17 @@ pub const STRETCH_MAX: u32 = 10;
 /// [default](crate::protocol::Protocol::default_timeout), and the user has chosen none.
 pub const FALLBACK_TIMEOUT: Duration = Duration::from_millis(100);
 
+/// The duration of a Raft leader's [lease](crate::raft::Extensions::leases). It is no setting,
+/// because all servers must agree on it.
+pub const LEASE: Duration = Duration::from_millis(270);
+
+/// The duration of a follower's promise to grant no vote.
+pub const PROMISE: Duration = Duration::from_millis(300);
+
+/// The fraction by which clocks may drift. A slow leader's [`LEASE`] then still ends before a fast
+/// follower's [`PROMISE`].
+pub const LEASE_DRIFT: f64 = 0.05;
+
 /// The shortest and the longest duration of a timer.
 pub type Durations = RangeInclusive<Duration>;
 
@@ -52,6 +64,16 @@ pub trait Timeouts<S, T> {
 /// The time that it takes to send the given number of bytes over the slowest supported link.
 pub fn transmission(bytes: usize) -> Duration {
     Duration::from_secs(bytes as u64) / RATE_MIN
+}
+
+/// The durations of a timer in the protocol's model: its default, or else [`FALLBACK_TIMEOUT`].
+pub fn checked_durations<P: Protocol>(
+    protocol: &P,
+    state: &P::State,
+    timer: &P::Timer,
+) -> Durations {
+    let own = protocol.default_timeout(state, timer);
+    own.unwrap_or(exactly(FALLBACK_TIMEOUT))
 }
 
 pub(crate) fn exactly(duration: Duration) -> Durations {
@@ -126,6 +148,8 @@ impl LogTimeouts {
         match timer {
             replicated_log::Timer::Heartbeat => exactly(self.heartbeat),
             replicated_log::Timer::Silence => exactly(self.election),
+            replicated_log::Timer::Lease => exactly(LEASE),
+            replicated_log::Timer::Promise => exactly(PROMISE),
             replicated_log::Timer::Election => {
                 let least = self.probation.saturating_add(self.election);
                 least..=least.saturating_add(self.election / 2)

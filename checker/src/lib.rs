@@ -148,7 +148,7 @@ pub use search::{Engine, FingerprintBits, Search, Settings, Walks};
 pub use {
     quorate_engine::tell,
     reports::{sequence, svg},
-    search::actors::{Disks, Host},
+    search::actors::{Disks, Host, TimerBounds},
     search::memory_limit::MemoryLimit,
     search::panics,
     search::quotient,

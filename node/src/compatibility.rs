@@ -76,3 +76,12 @@ pub(crate) const RAFT_KEY_VALUE: &str = "raft key-value";
 
 /// The name of a user's state machine on Raft, in handshakes and stores.
 pub(crate) const RAFT_STATE_MACHINE: &str = "raft state machine";
+
+/// A node with leases appends this to the name of its protocol in a hello to a peer. A release
+/// without leases therefore refuses it.
+pub(crate) const WITH_LEASES: &str = " with leases";
+
+/// The value of the setting `reads`.
+pub(crate) fn name_of_reads(has_leases: bool) -> &'static str {
+    if has_leases { "lease" } else { "round" }
+}

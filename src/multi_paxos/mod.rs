@@ -282,6 +282,8 @@ impl<M: StateMachine, R: Rules> Protocol for MultiPaxos<M, R> {
                 Input::Timeout(Timer::Election) => server.campaign(),
                 Input::Timeout(Timer::Heartbeat) => server.on_heartbeat(),
                 Input::Timeout(Timer::Silence) => server.become_follower(None),
+                // Multi-Paxos never sets these timers.
+                Input::Timeout(Timer::Lease | Timer::Promise) => {}
                 Input::Durable(slot) => server.on_durable(slot),
             }
         });
@@ -296,7 +298,7 @@ impl<M: StateMachine, R: Rules> Protocol for MultiPaxos<M, R> {
         match (timer, &state.role) {
             (Timer::Election, _) => TimerKind::Campaigns { epoch },
             (Timer::Silence, Role::Follower(Some(leader))) => TimerKind::Suspects(*leader),
-            (Timer::Silence, _) => TimerKind::Plain,
+            (Timer::Silence | Timer::Lease | Timer::Promise, _) => TimerKind::Plain,
             (Timer::Heartbeat, _) => TimerKind::Heartbeat { epoch },
         }
     }

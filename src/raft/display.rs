@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 use core::fmt::{self, Debug};
 
 use super::{
-    Durable, Follower, Leader, Message, Position, Progress, Record, Role, Sending, State,
+    Durable, Follower, Leader, Lease, Message, Position, Progress, Record, Role, Sending, State,
     StateMachine, Transfer, number,
 };
 use crate::replicated_log::probe::{Purpose, is_probe};
@@ -167,6 +167,9 @@ impl<M: StateMachine> Debug for State<M> {
             write!(f, "stopped by {alarm:?}, ")?;
         }
         write!(f, "{:?}", self.role)?;
+        if self.has_promised {
+            f.write_str(" with a promise")?;
+        }
         if let Some(taken) = &self.taken {
             write!(f, ", has taken a snapshot {taken:?}")?;
         }
@@ -232,6 +235,11 @@ impl<M: StateMachine> Debug for Leader<M> {
                 Counted(self.reads.len(), "read"),
                 self.round
             )?;
+        }
+        match self.lease {
+            Lease::Absent => {}
+            Lease::Running { round } => write!(f, ", lease of round {round}")?,
+            Lease::Renounced => f.write_str(", lease renounced")?,
         }
         if self.unanswered > 0 {
             write!(f, ", {} unanswered", Counted(self.unanswered, "heartbeat"))?;

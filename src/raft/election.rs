@@ -6,7 +6,7 @@ use alloc::vec;
 
 use super::roles::{LeaderStep, ServerStep};
 use super::{
-    Applied, Durable, Entry, Follower, Leader, Message, Output, Position, Progress, Purpose,
+    Applied, Durable, Entry, Follower, Leader, Lease, Message, Output, Position, Progress, Purpose,
     Record, Refusal, Request, Role, Rules, StateMachine, Term, Timer,
 };
 use crate::protocol::{PerProcess, ProcessId, ProcessSet};
@@ -40,6 +40,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         if let Some(mut follower) = self.as_follower() {
             follower.commit_through(committed, committed, false);
         }
+        self.promise_at_start();
     }
 
     /// *If a request or response contains a higher term: adopt it, and convert to follower* (§5.1).
@@ -85,6 +86,9 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     pub(super) fn campaign(&mut self) {
         if !self.may_campaign() {
             return self.become_follower(None);
+        }
+        if self.promise_forbids_campaign() {
+            return;
         }
         if let Role::PreCandidate {
             votes,
@@ -203,6 +207,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.state.term += 1;
         self.state.voted_for = Some(self.me);
         self.state.installing = None;
+        // Only the target of a transfer can still have a promise, and its leader has released it.
+        self.state.has_promised = false;
         self.state.role = Role::Candidate { votes };
         self.persist_term();
         let request = request(self.state.term, self.state.log.last());
@@ -269,6 +275,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             heard: ProcessSet::default(),
             unanswered: 0,
             transfer: None,
+            lease: Lease::Absent,
         });
         let term = self.state.term;
         self.emit(Output::Leads { term });

@@ -35,6 +35,13 @@ pub struct Extensions {
     /// Stops a server that has proof of a [rolled-back disk](super::Alarm). After a rejection, a
     /// leader sends a [reminder](super::Message::Reminder), or resends one entry for comparison.
     pub rollback_checks: bool,
+    /// Leader leases (thesis §6.4.1): for a while after a quorum has confirmed a read, the leader
+    /// answers further reads without any message.
+    ///
+    /// **Reads can then be stale** if a clock drifts by more than
+    /// [`LEASE_DRIFT`](crate::timing::LEASE_DRIFT) or stops, if one server lacks this extension, or
+    /// if a driver breaks rule 6 of [its contract](crate#the-driver-contract).
+    pub leases: bool,
 }
 
 impl Extensions {

@@ -45,8 +45,8 @@
 //! [`Rules`] has a method for each decision that a server makes, and cites its source. [`Message`],
 //! [`Record`], [`Request`] and [`Output`] are the interface. The modules `state` and `log` hold the
 //! state of Figure 2, and `roles` defines the context of a handler. The handlers are in `election`,
-//! `replication`, `commitment`, `snapshot`, `reads`, `transfer`, `reconfiguration` and `rollback`.
-//! The code at the end of this module dispatches inputs to them.
+//! `replication`, `commitment`, `snapshot`, `reads`, `lease`, `transfer`, `reconfiguration` and
+//! `rollback`. The code at the end of this module dispatches inputs to them.
 //!
 //! [`Membership`] says which servers vote, and [`WithMembers`] shows how to change it. [`Limits`]
 //! bounds queues and buffers. [`Extensions`] enables the optional features from the thesis.
@@ -62,7 +62,8 @@ use derive_where::derive_where;
 
 use crate::codec;
 use crate::protocol::{
-    Effects, Input, LogEvent, ProcessId, ProcessSet, Protocol, Step, TimerKind, with_timers,
+    ClockAssumptions, Effects, Input, LogEvent, ProcessId, ProcessSet, Protocol, Step, TimerKind,
+    with_timers,
 };
 use crate::replicated_log::server_ids;
 use crate::timing::{Durations, LogTimeouts, Timeouts};
@@ -73,6 +74,7 @@ mod configuration;
 mod display;
 pub mod election;
 mod extensions;
+mod lease;
 mod log;
 mod membership;
 mod messages;
@@ -100,6 +102,7 @@ pub use crate::replicated_log::{
 };
 pub use configuration::Configuration;
 pub use extensions::Extensions;
+pub use lease::Lease;
 pub use log::Log;
 pub use membership::Members;
 pub use messages::Message;
@@ -164,6 +167,13 @@ impl<M: StateMachine, R: Rules> Raft<M, R> {
     #[must_use]
     pub fn with_extensions(self, extensions: Extensions) -> Self {
         Self { extensions, ..self }
+    }
+
+    /// Enables or disables [leases](Extensions::leases), and keeps the other extensions.
+    #[must_use]
+    pub fn with_leases(mut self, leases: bool) -> Self {
+        self.extensions.leases = leases;
+        self
     }
 
     /// Sets the cluster's initial voters, which must be the same on all servers. The remaining
@@ -238,7 +248,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         if !is_peer || !message.is_possible() || self.is_from_rival(from, &message) {
             return;
         }
-        if self.ignores(from, &message) {
+        if self.ignores(from, &message) || self.promise_forbids(&message) {
             return self.refuse_vote(from, &message);
         }
         let is_new_term = self.adopt_term(message.term());
@@ -366,6 +376,7 @@ impl<M: StateMachine, R: Rules> Protocol for Raft<M, R> {
             taken: None,
             installing: None,
             role: Role::Follower(Follower::default()),
+            has_promised: false,
             alarm: None,
         }
     }
@@ -391,6 +402,12 @@ impl<M: StateMachine, R: Rules> Protocol for Raft<M, R> {
                 Input::Submit(request) => server.on_request(request),
                 Input::Timeout(Timer::Heartbeat) => server.on_heartbeat(),
                 Input::Timeout(Timer::Silence) => server.become_follower(None),
+                Input::Timeout(Timer::Promise) => server.on_promise_timeout(),
+                Input::Timeout(Timer::Lease) => {
+                    if let Some(mut leader) = server.as_leader() {
+                        leader.on_lease_timeout();
+                    }
+                }
                 Input::Durable(index) => {
                     if let Some(mut leader) = server.as_leader() {
                         leader.on_durable(index);
@@ -421,7 +438,7 @@ impl<M: StateMachine, R: Rules> Protocol for Raft<M, R> {
             (Timer::Silence, Role::Follower(Follower { leader: Some(id) })) => {
                 TimerKind::Suspects(*id)
             }
-            (Timer::Silence, _) => TimerKind::Plain,
+            (Timer::Silence | Timer::Lease | Timer::Promise, _) => TimerKind::Plain,
             (Timer::Heartbeat, _) => TimerKind::Heartbeat { epoch },
         }
     }
@@ -433,6 +450,14 @@ impl<M: StateMachine, R: Rules> Protocol for Raft<M, R> {
 
     fn default_timeout(&self, state: &State<M>, timer: &Timer) -> Option<Durations> {
         Some(LogTimeouts::default().deployed().range(state, timer))
+    }
+
+    fn clock_assumptions(&self) -> Option<ClockAssumptions<Timer>> {
+        self.extensions.leases.then(|| self.lease_assumptions())
+    }
+
+    fn has_leases(&self) -> bool {
+        self.extensions.leases
     }
 
     fn claims_leadership(&self, message: &Message<M>) -> bool {

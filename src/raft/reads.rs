@@ -18,8 +18,12 @@ use super::{Output, PendingReads, Purpose, Request, Rules, StateMachine, Ticket}
 use crate::protocol::ProcessId;
 
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
-    /// Queues the reads, and starts a round of heartbeats to confirm leadership.
+    /// Queues the reads, and starts a round of heartbeats to confirm leadership. A leader that holds
+    /// a lease answers at once instead.
     pub(super) fn on_read(&mut self, reads: Vec<(Ticket, M::Query)>) {
+        if self.holds_lease() {
+            return self.answer(reads);
+        }
         let leader = &mut *self.state.role;
         if let Err(why) = self.protocol.limits.admit_reads(&leader.reads, reads.len()) {
             return self.reject(Request::Read(reads), why);
@@ -30,6 +34,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
             round: leader.round,
             index: (self.protocol.rules).read_index(*self.state.commit, leader.first),
         });
+        self.request_lease();
         self.send_heartbeats();
         self.answer_reads();
     }
@@ -47,25 +52,37 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
 
     /// Answers each read once a quorum has confirmed its round and its read index has been applied.
     pub(super) fn answer_reads(&mut self) {
-        let leader = &*self.state.role;
-        if leader.reads.is_empty() {
+        if self.state.role.reads.is_empty() {
             return;
         }
-        let round_of = |server: ProcessId| match server == self.me {
-            true => leader.round,
-            false => leader.progress[server].round,
-        };
-        let confirmed = self.reached_by_quorum(Purpose::Reading, 0, round_of);
-        let confirmed = confirmed.unwrap_or(0);
+        let confirmed = self.confirmed_round();
         let (rules, commit) = (&self.protocol.rules, *self.state.commit);
         let may_answer = |pending: &mut PendingReads<M>| {
             rules.is_confirmed(pending.round, confirmed) && pending.index <= commit
         };
         while let Some(pending) = self.state.role.reads.pop_front_if(may_answer) {
-            for (ticket, query) in pending.reads {
-                let reply = self.state.applied.machine.query(&query);
-                self.emit(Output::Answered { ticket, reply });
+            self.answer(pending.reads);
+        }
+    }
+
+    /// The latest round that a quorum has echoed.
+    pub(super) fn confirmed_round(&self) -> u64 {
+        let leader = &*self.state.role;
+        let round_of = |server: ProcessId| {
+            if server == self.me {
+                leader.round
+            } else {
+                leader.progress[server].round
             }
+        };
+        let confirmed = self.reached_by_quorum(Purpose::Reading, 0, round_of);
+        confirmed.unwrap_or(0)
+    }
+
+    fn answer(&mut self, reads: Vec<(Ticket, M::Query)>) {
+        for (ticket, query) in reads {
+            let reply = self.state.applied.machine.query(&query);
+            self.emit(Output::Answered { ticket, reply });
         }
     }
 }

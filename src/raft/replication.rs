@@ -231,6 +231,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         if self.protocol.extensions.minimum_timeout {
             self.set_timer(Timer::Silence);
         }
+        self.promise();
         self.as_follower()
     }
 }

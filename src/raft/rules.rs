@@ -3,7 +3,7 @@
 //! The default methods implement the published protocol. Mutation tests override them to plant bugs
 //! that the model checker must detect.
 
-use super::{ClientId, Configuration, Index, Members, Membership, Position, Stage, Term};
+use super::{ClientId, Configuration, Index, Lease, Members, Membership, Position, Stage, Term};
 use crate::protocol::{ProcessId, ProcessSet, RAISE_MAX};
 use auto_impl::auto_impl;
 
@@ -212,6 +212,56 @@ pub trait Rules: Send + Sync {
     /// in each term, so a round of an earlier term proves nothing.
     fn confirms(&self, current: Term, answered: Term) -> bool {
         answered == current
+    }
+
+    /// A leader's lease after a read has begun `round` (thesis §6.4.1). A running lease keeps its
+    /// round, because its timer began with that round.
+    fn lease_with_round(&self, lease: Lease, round: u64) -> Lease {
+        match lease {
+            Lease::Absent => Lease::Running { round },
+            Lease::Running { .. } | Lease::Renounced => lease,
+        }
+    }
+
+    /// A running lease is valid once a quorum has echoed its round, and the leader has committed
+    /// `first`, the first entry of its term (thesis §6.4, §6.4.1).
+    fn reads_by_lease(&self, is_echoed: bool, commit: Index, first: Index) -> bool {
+        is_echoed && commit >= first
+    }
+
+    /// A leader whose lease has expired learns of that before it handles a read, even after a pause.
+    fn handles_overdue_lease_first(&self) -> bool {
+        true
+    }
+
+    /// A leader's lease once it sends `TimeoutNow` (thesis §6.4.1). That message may be delayed for
+    /// any time, so the leader takes no further lease in its term.
+    fn lease_in_transfer(&self, lease: Lease) -> Lease {
+        let _ = lease;
+        Lease::Renounced
+    }
+
+    /// A server that starts makes a promise, because it has forgotten its earlier ones.
+    fn promises_at_start(&self) -> bool {
+        true
+    }
+
+    /// A promise binds a follower until its timer fires. The follower may forget its leader much
+    /// earlier, for example because of a message with a higher term.
+    fn is_bound_by_promise(&self, has_promised: bool, has_leader: bool) -> bool {
+        let _ = has_leader;
+        has_promised
+    }
+
+    /// Only the target of a transfer gets a vote during a promise, because the leader has renounced
+    /// its lease (thesis §6.4.1).
+    fn overrides_promise(&self, is_transfer: bool) -> bool {
+        is_transfer
+    }
+
+    /// A server does not campaign during its promise, because it would vote for itself.
+    fn campaigns_during_promise(&self) -> bool {
+        false
     }
 
     /// A snapshot that ends at `last` is obsolete if the server has already committed that index

@@ -7,8 +7,8 @@ use core::hash::{Hash, Hasher};
 use derive_where::derive_where;
 
 use super::{
-    Alarm, Applied, Durable, Index, Installing, Log, PendingReads, Progress, Sending, Snapshot,
-    StateMachine, Term, Timer, Transfer,
+    Alarm, Applied, Durable, Index, Installing, Lease, Log, PendingReads, Progress, Sending,
+    Snapshot, StateMachine, Term, Timer, Transfer,
 };
 use crate::protocol::{PerProcess, Permute, ProcessId, ProcessSet};
 
@@ -34,12 +34,15 @@ pub struct State<M: StateMachine> {
     pub installing: Option<Installing<M>>,
     /// The server's role in this term.
     pub role: Role<M>,
+    /// Whether this follower has promised to grant no vote until [`Timer::Promise`] fires. The
+    /// promise outlasts a change of term.
+    pub has_promised: bool,
     /// The alarm that has stopped the server, if any.
     pub alarm: Option<Alarm>,
 }
 
-/// Hashes decide how a symmetric counterexample numbers its servers. A running server's hash does
-/// not depend on `alarm`, so that the runs in the manual keep their numbers.
+/// Hashes decide how a symmetric counterexample numbers its servers. An alarm, a promise and a lease
+/// are hashed only if they are present, so that the runs in the manual keep their numbers.
 impl<M: StateMachine> Hash for State<M> {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         let Self {
@@ -52,10 +55,14 @@ impl<M: StateMachine> Hash for State<M> {
             taken,
             installing,
             role,
+            has_promised,
             alarm,
         } = self;
         (term, voted_for, log, snapshot, commit).hash(hasher);
         (applied, taken, installing, role).hash(hasher);
+        if *has_promised {
+            has_promised.hash(hasher);
+        }
         if let Some(alarm) = alarm {
             alarm.hash(hasher);
         }
@@ -87,11 +94,22 @@ impl<M: StateMachine> State<M> {
         match self.role {
             _ if self.alarm.is_some() => &[],
             Role::Follower(Follower { leader: Some(_) }) if has_minimum_timeout => {
-                &[Timer::Election, Timer::Silence]
+                if self.has_promised {
+                    &[Timer::Election, Timer::Silence, Timer::Promise]
+                } else {
+                    &[Timer::Election, Timer::Silence]
+                }
+            }
+            Role::Follower(_) | Role::PreCandidate { .. } if self.has_promised => {
+                &[Timer::Election, Timer::Promise]
             }
             Role::Follower(_) | Role::PreCandidate { .. } | Role::Candidate { .. } => {
                 &[Timer::Election]
             }
+            Role::Leader(Leader {
+                lease: Lease::Running { .. },
+                ..
+            }) => &[Timer::Heartbeat, Timer::Lease],
             Role::Leader(_) => &[Timer::Heartbeat],
         }
     }
@@ -151,7 +169,7 @@ pub struct Follower {
 }
 
 /// The state that only a leader has.
-#[derive_where(Clone, Eq, Hash, PartialEq)]
+#[derive_where(Clone, Eq, PartialEq)]
 #[derive(Permute)]
 pub struct Leader<M: StateMachine> {
     /// The index of the no-op that begins the leader's term.
@@ -174,4 +192,28 @@ pub struct Leader<M: StateMachine> {
     pub unanswered: u16,
     /// The leadership transfer in progress, if any.
     pub transfer: Option<Transfer>,
+    /// The lease, which lets the leader answer reads at once (thesis §6.4.1).
+    pub lease: Lease,
+}
+
+/// See the hash of [`State`].
+impl<M: StateMachine> Hash for Leader<M> {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        let Self {
+            first,
+            durable,
+            progress,
+            reads,
+            round,
+            heard,
+            unanswered,
+            transfer,
+            lease,
+        } = self;
+        (first, durable, progress, reads).hash(hasher);
+        (round, heard, unanswered, transfer).hash(hasher);
+        if *lease != Lease::Absent {
+            lease.hash(hasher);
+        }
+    }
 }

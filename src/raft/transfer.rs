@@ -45,6 +45,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         if is_target && self.protocol.rules.may_take_over(matched, last) {
             let to = Some(server);
             self.state.role.transfer = Some(Transfer { to, ..transfer });
+            self.renounce_lease();
             let term = self.state.term;
             self.send(server, Message::TimeoutNow { term });
         }

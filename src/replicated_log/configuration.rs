@@ -33,6 +33,9 @@ pub enum ConfigurationError {
         /// The name of the [`Limits`] field that is zero.
         limit: &'static str,
     },
+    /// A node of Multi-Paxos was asked to serve reads from a lease.
+    #[error("Multi-Paxos has no leases: use Raft, or confirm each read by a round")]
+    NoLeases,
 }
 
 /// Validates the number of servers and the limits, and returns the servers' ids.

@@ -67,6 +67,7 @@ pub type Ticket = u64;
     Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize,
 )]
 #[permute(no_ids)]
+#[non_exhaustive]
 pub enum Timer {
     /// The randomised election timeout, after which a follower or candidate starts an election.
     Election,
@@ -75,4 +76,9 @@ pub enum Timer {
     /// The minimum election timeout. After so long a silence of its leader, a server stops ignoring
     /// other candidates (thesis §4.2.3). Only some extensions set this timer.
     Silence,
+    /// The time for which a leader may answer reads at once. Only Raft with
+    /// [leases](crate::raft::Extensions::leases) sets this timer.
+    Lease,
+    /// The time for which a follower grants no vote, so that its leader's lease is safe.
+    Promise,
 }

@@ -33,7 +33,7 @@ fn each_method_of_rules_has_a_mutant() {
         rules(include_str!("../../src/paxos/rules.rs"))
     );
     assert_eq!(
-        overridden(raft::mutants::for_walks()),
+        &overridden(raft::mutants::for_walks()) | &overridden(raft::mutants::with_clients()),
         rules(include_str!("../../src/raft/rules.rs"))
     );
     assert_eq!(

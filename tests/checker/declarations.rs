@@ -21,7 +21,7 @@ use program::phased;
 const NO_DECLARATIONS: &str = "show_actors show_history describe_run \
     new erased actors main main_with_args check assert_properties sample \
     for_stateright assert_with_stateright assert_liveness_with_stateright hosted \
-    with_disks guarded guarded_quotient has_property model counting trivial_before_stabilisation \
+    with_disks with_own_disks with_timer_bounds guarded guarded_quotient has_property model counting trivial_before_stabilisation \
     --help --deep --list --svg --plot --explore --address";
 
 /// Reads a file of the repository at run time, so that an edit needs no build.

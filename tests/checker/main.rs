@@ -11,6 +11,7 @@ mod broken_links;
 mod builder;
 mod checker_interface;
 mod checker_interface_endings;
+mod clocks;
 mod command_line;
 mod confirmation;
 mod confirmed_liveness;

@@ -1,6 +1,5 @@
 //! The sampler and the search of a model that is timed from its start take the same runs.
 
-use itertools::Itertools;
 use quorate_checker::report::Outcome;
 use quorate_checker::{Condition, Liveness, ModelCheck, Property, Running};
 use quorate_reference::{Case, Peer, Transport};
@@ -64,7 +63,18 @@ fn lease(model: impl FnOnce(Scripts) -> Scripts) -> ModelCheck<Scripts> {
 }
 
 #[test]
-fn a_timed_model_with_faults_is_undecided_until_the_user_gives_them_up() {
+fn delays_break_a_timed_model_until_the_user_gives_them_up() {
+    let check = lease(|it| it.init_network(Network::new_unordered_duplicating([])));
+    let check = check.partial_synchrony().timed_from_start();
+    let report = check.clone().check();
+    let run = report.properties[0].counterexample.as_ref().unwrap();
+    let steps = run.actions().join("\n");
+    steps.assert_contains_all(&["at 10 ms, actor 1's timer 0 fires", "at 25 ms, actor 2's"]);
+    check.assume_no_transient_faults().assert_properties();
+}
+
+#[test]
+fn the_liveness_of_a_timed_model_with_faults_is_undecided_until_the_user_gives_them_up() {
     type Add = fn(Scripts) -> Scripts;
     let faults: [(&str, Add); 3] = [
         ("lost messages", |it| it.lossy_network(LossyNetwork::Yes)),
@@ -74,33 +84,16 @@ fn a_timed_model_with_faults_is_undecided_until_the_user_gives_them_up() {
         }),
     ];
     for (fault, add) in faults {
+        let held = Liveness::eventually_always(GOAL, |all| *all[1].1 == 1);
         let check = lease(add).partial_synchrony().timed_from_start();
+        let check = check.liveness(held).skip(["one holder"]);
         let report = check.clone().check();
         assert_eq!(report.outcome(), Outcome::NotExhausted, "{fault}");
         let allowed = format!("The model allows {fault},");
-        (report.properties[0].reason.concat())
+        (crate::property(&report, GOAL).reason.concat())
             .assert_contains_all(&[&allowed, "`ModelCheck::assume_no_transient_faults`"]);
         check.assume_no_transient_faults().assert_properties();
     }
-    let reliable = lease(|it| it).partial_synchrony().timed_from_start();
-    reliable.assert_properties();
-}
-
-#[test]
-fn a_run_decides_a_property_of_a_timed_model_with_faults() {
-    let check = lease(|it| it.max_crashes(1))
-        .always("nobody holds it", |all, _| *all[1] == 0)
-        .sometimes("the first client holds it", |all, _| *all[1] == 1)
-        .sometimes("the second client holds it", |all, _| *all[2] == 1);
-    let held = Liveness::eventually_always(GOAL, |all| *all[1].1 == 1);
-    let report = check
-        .partial_synchrony()
-        .timed_from_start()
-        .liveness(held)
-        .check();
-    let verdicts = report.properties.iter().map(|it| it.holds).collect_vec();
-    assert_eq!(verdicts, [None, Some(false), Some(true), None, None]);
-    assert!(report.worst_cases.is_empty());
 }
 
 #[test]

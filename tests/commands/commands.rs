@@ -19,6 +19,7 @@ mod hints;
 mod identities;
 mod joining;
 mod latency;
+mod leases;
 mod ledger;
 mod linked;
 mod load;

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use itertools::Itertools;
 use quorate_node::environment::sleep;
-use quorate_simulation::harness::{self, Defects};
+use quorate_simulation::harness::{self, Absence, Defects};
 use quorate_simulation::{Outcome, Plan, Protocol, Violation, shrink};
 use quorate_test_support::{Running, Text, quorate};
 use serde_json::Value;
@@ -253,4 +253,20 @@ fn stale_votes_of_a_deposed_leader_do_not_count_as_excess_traffic() {
     // The votes are transferred only if the deposed leader takes part in the next election.
     let seed = (0..20).find(|it| violations(*it, true).contains_key(&Violation::ExcessTraffic));
     assert_eq!(violations(seed.unwrap(), false), [].into());
+}
+
+#[test]
+fn a_deposed_leader_reads_stale_data_from_its_lease_only_if_its_clock_is_too_slow() {
+    let violations = |percent, absence| {
+        let run = harness::read_at_deposed_leader(percent, absence);
+        Vec::from_iter(
+            harness::simulate(0, Defects::default(), run)
+                .violations
+                .into_keys(),
+        )
+    };
+    for absence in [Absence::Isolated, Absence::Paused] {
+        assert_eq!(violations(95, absence), []);
+        assert_eq!(violations(10, absence), [Violation::InconsistentHistory]);
+    }
 }

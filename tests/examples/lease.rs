@@ -5,19 +5,18 @@ use quorate_test_support::Text;
 use crate::program::run;
 
 #[test]
-fn only_a_lease_that_counts_from_its_arrival_is_violated_and_only_with_delays() {
+fn the_search_and_a_sample_refute_only_the_lease_that_counts_from_its_arrival() {
     let lease = |arguments: &str| {
         run(
             env!("CARGO_BIN_EXE_lease"),
             &Vec::from_iter(arguments.split(' ')),
         )
     };
-    let sample = "sample --delay-ms 1..20 --runs 20";
-    for arguments in ["request", "arrival", &format!("request {sample}")] {
-        let (status, text) = lease(arguments);
+    for command in ["check", "sample --delay-ms 1..20 --runs 20"] {
+        let (status, text) = lease(&format!("request {command}"));
         assert_eq!(status, 0, "{text}");
+        let (status, text) = lease(&format!("arrival {command}"));
+        assert_eq!(status, 1, "{text}");
+        text.assert_contains(" ms, client 1 receives Grant");
     }
-    let (status, text) = lease(&format!("arrival {sample}"));
-    assert_eq!(status, 1, "{text}");
-    text.assert_contains(" ms, client 1 receives Grant");
 }

@@ -18,6 +18,7 @@ mod log_file;
 mod map;
 mod members;
 mod migration;
+mod overdue_timers;
 mod overload;
 mod own_machine;
 mod own_types;

@@ -16,7 +16,7 @@ use super::ModelCheck;
 use crate::properties::{Claimed, Condition, Property};
 use crate::search::actors::{
     BrokenLink, CheckableActor, Clause, Disks, Durations, Invariant, Liveness, LivenessOf,
-    PartialSynchrony, Renaming, Running, Witness, reader,
+    PartialSynchrony, Renaming, Running, TimerBounds, Witness, reader,
 };
 use crate::search::as_stateright::AsStateright;
 
@@ -257,6 +257,14 @@ where
         self
     }
 
+    /// Takes over the actors' own declaration of their timers, for `partial_synchrony`. The builder
+    /// must come from [`erased`](Self::erased).
+    #[doc(hidden)]
+    pub fn with_timer_bounds(mut self, bounds: TimerBounds<A::Timer>) -> Self {
+        self.check.set_timer_bounds(bounds);
+        self
+    }
+
     /// Says which writes a crash loses, if the actors model their disks themselves.
     #[doc(hidden)]
     pub fn with_own_disks(mut self, assumption: &'static str) -> Self {
@@ -280,7 +288,7 @@ where
     /// | --- | --- | --- |
     /// | messages | as the model's network allows | each is delivered once; a duplicate may be omitted |
     /// | crashes | as `max_crashes` allows | none; see [`Liveness::tolerating`] |
-    /// | timers | fire at any time | fire only while no message or random choice is pending |
+    /// | timers | fire at any time, unless [declared otherwise](ModelCheck::never_early) | fire only while no message or random choice is pending |
     /// | `bound`, `within_boundary` | apply | are ignored |
     ///
     /// After stabilisation, timers obey their [durations](ModelCheck::with_durations). If no timer
@@ -333,7 +341,7 @@ where
     C: Send + Sync + 'static,
     H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
 {
-    fn model_mut(&mut self) -> &mut PartialSynchrony<A, C, H> {
+    pub(super) fn model_mut(&mut self) -> &mut PartialSynchrony<A, C, H> {
         Arc::make_mut(&mut self.check.model)
     }
 
@@ -576,6 +584,10 @@ where
     /// This check can cost several times as much as the liveness check, because it tracks the
     /// history variable and the crashed actors, and explores every delivery order. It needs the
     /// full search if timers take turns, or if a property may read the network.
+    ///
+    /// # Panics
+    ///
+    /// The check panics if some timers are [never early](Self::never_early) or never late.
     pub fn safety_after_stabilisation(mut self) -> Self {
         self.model_mut().late_safety = Some(true);
         self

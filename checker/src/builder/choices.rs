@@ -121,6 +121,9 @@ impl Choices {
         let has_depth =
             is_full || matches!(method, Some(Strategy::Timed)) && !check.is_timed_from_start();
         let is_walk = matches!(method, Some(Strategy::Walks(_)));
+        let is_only_timed = check.is_timed_from_start() && matches!(method, Some(Strategy::Timed));
+        let lacks_early_steps =
+            check.is_timed_from_start() && (!check.has_ages() || is_walk || method.is_none());
         let strength = check.phases().map(|_| check.default_strength);
         let all = [
             (
@@ -130,7 +133,7 @@ impl Choices {
             ("the depth bound", self.flags.depth.is_some() && !has_depth),
             (
                 "the limit on states",
-                settings.states_max != usize::MAX && (!is_own || check.is_timed_from_start()),
+                settings.states_max != usize::MAX && (!is_own || is_only_timed),
             ),
             (
                 "rounds",
@@ -161,8 +164,14 @@ impl Choices {
             ("`without_default_fairness`", strength == Some(None)),
             (
                 "bounds or postponed timers",
+                lacks_early_steps
+                    && (check.phases()).is_some_and(|it| it.bounds.len() + it.postponed.len() > 0),
+            ),
+            (
+                "`clock_drift`, which needs timers that are never early or never late",
                 check.phases().is_some_and(|it| {
-                    it.is_timed_from_start && it.bounds.len() + it.postponed.len() > 0
+                    let bounds = &it.timer_bounds;
+                    bounds.drift > 0.0 && bounds.is_empty() && !it.is_timed_with_faults()
                 }),
             ),
             (

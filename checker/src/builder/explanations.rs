@@ -377,6 +377,9 @@ impl Explanation<'_> {
             let scope = match coverage {
                 Coverage::BeforeStabilisation => "before stabilisation",
                 Coverage::BothPhases => "before and after stabilisation",
+                Coverage::TimedWithFaults => {
+                    "with accurate timers, any delays and the model's faults"
+                }
                 Coverage::TimedRuns => {
                     "in timed runs without losses, duplicates, restarts or delays"
                 }
@@ -384,7 +387,8 @@ impl Explanation<'_> {
             };
             if is_absent {
                 let mut scope = scope.to_owned();
-                if self.orders_links() && coverage != Coverage::BeforeStabilisation {
+                let is_stable = matches!(coverage, Coverage::BothPhases | Coverage::TimedRuns);
+                if self.orders_links() && is_stable {
                     scope += ", on ordered links";
                 }
                 property.reason.push(scope);

@@ -24,6 +24,7 @@ use crate::search::actors::CheckableActor;
 
 mod actors;
 mod choices;
+mod clocks;
 mod confirmation;
 mod deadlock;
 mod explanations;

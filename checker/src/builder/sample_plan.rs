@@ -46,6 +46,12 @@ fn sample_selected(
     if check.is_timed_from_start() && settings.from.contains(&Beginning::Faults) {
         return Err("a model that is timed from its start has no walk with faults".to_owned());
     }
+    if check.has_ages() && settings.from.contains(&Beginning::Faults) {
+        return Err(
+            "a sample cannot begin with faults if some timers are never early or never late"
+                .to_owned(),
+        );
+    }
     let (mut targets, mut report) = (sampler.targets(), empty_report(check, sampler, settings));
     let selected = select(&targets, &names, settings)?;
     for index in &selected {

@@ -70,7 +70,10 @@ impl Collector<'_> {
         );
         let ways = [
             (Beginning::Start, true),
-            (Beginning::Faults, !self.check.is_timed_from_start()),
+            (
+                Beginning::Faults,
+                !self.check.is_timed_from_start() && !self.check.has_ages(),
+            ),
             (Beginning::Failover, down > 0),
             (
                 Beginning::Crashes,

@@ -19,7 +19,7 @@ use quorate::protocol::{
     DiskState, Driver, Effect, EffectList, Effects, HoldBack, Input, Outside, ProcessId, Protocol,
     RecordOf, ValueChecks,
 };
-use quorate::timing::{Durations, FALLBACK_TIMEOUT, Timeouts};
+use quorate::timing::{Durations, Timeouts, checked_durations};
 use serde::{Deserialize, Serialize};
 use stateright::actor::{Actor, Envelope, Id, Out};
 
@@ -90,8 +90,7 @@ impl<P: Protocol + Clone> DefaultTimeouts<P> {
 
 impl<P: Protocol> Timeouts<P::State, P::Timer> for DefaultTimeouts<P> {
     fn range(&self, state: &P::State, timer: &P::Timer) -> Durations {
-        let own = self.0.default_timeout(state, timer);
-        own.unwrap_or(FALLBACK_TIMEOUT..=FALLBACK_TIMEOUT)
+        checked_durations(&*self.0, state, timer)
     }
 }
 

@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 use std::fmt::Debug;
 use std::panic::RefUnwindSafe;
+use std::sync::Arc;
 
-use quorate::protocol::{ProcessId, Protocol, ValueChecks};
-use quorate_checker::ModelCheck;
+use quorate::protocol::{ClockAssumptions, ProcessId, Protocol, ValueChecks};
+use quorate_checker::{ModelCheck, TimerBounds};
 use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
 
 use crate::adapter::{DefaultTimeouts, Message, MessageOf, Node, envelopes, names};
@@ -22,6 +23,9 @@ pub type Outputs<P> = WithObservations<BTreeSet<(ProcessId, <P as Protocol>::Out
 /// any number of times, and one is down at a time. A crash loses the writes that are not synced
 /// yet, as [`LostWrites::Lazy`] describes. [`LostWrites::add_to`] selects another kind. Timers have
 /// the durations that a `Deployment` uses by default.
+///
+/// If the protocol has [clock assumptions](Protocol::clock_assumptions), the check relies on them,
+/// and needs [`partial_synchrony`](ModelCheck::partial_synchrony).
 ///
 /// The check fails if a record or a message does not survive the [codec](quorate::codec).
 /// `docs/your-own/tutorial.md` checks a complete protocol.
@@ -131,11 +135,23 @@ where
             .max_crashes(1)
             .record_msg_out(record_output::<P>);
         let check = ModelCheck::erased(model).actor_names(names);
-        let check = self.assertions.add_to(check, Outputs::<P>::observations);
+        let mut check = self.assertions.add_to(check, Outputs::<P>::observations);
+        if let Some(assumptions) = self.protocol.clock_assumptions() {
+            check = check.with_timer_bounds(timer_bounds(assumptions));
+        }
         if self.has_atomic_disks {
             return check;
         }
         check.with_disks(LostWrites::Lazy.disks())
+    }
+}
+
+fn timer_bounds<T: 'static>(assumptions: ClockAssumptions<T>) -> TimerBounds<T> {
+    let early = assumptions.clone();
+    TimerBounds {
+        drift: assumptions.drift(),
+        never_early: vec![Arc::new(move |timer| early.is_never_early(timer))],
+        never_late: vec![Arc::new(move |timer| assumptions.is_never_late(timer))],
     }
 }
 

@@ -84,6 +84,7 @@ impl LogSettings {
             minimum_timeout: deployed,
             breaks_ties: deployed,
             rollback_checks: deployed,
+            leases: false,
         }
     }
 

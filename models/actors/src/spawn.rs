@@ -56,6 +56,7 @@ impl Cluster {
     /// # Errors
     ///
     /// If the number of addresses is wrong, an address is unusable, or a storage file is damaged.
+    /// Also if the protocol has clock assumptions, which Stateright's runtime does not keep.
     pub fn new<P, H>(
         model: &ActorModel<Node<P>, (), H>,
         addresses: &[SocketAddrV4],
@@ -66,6 +67,9 @@ impl Cluster {
     {
         if addresses.len() != model.actors.len() {
             return Err(format!("the model needs {} addresses", model.actors.len()));
+        }
+        if (model.actors.iter()).any(|it| it.protocol.clock_assumptions().is_some()) {
+            return Err("the protocol relies on its clocks, so it needs a `Deployment`".to_owned());
         }
         let sockets = addresses.iter().map(claim::<P>).try_collect()?;
         let ids = addresses.iter().copied().map(Id::from).collect_vec();

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use quorate::timing::{PaxosTimeouts, STRETCH_MAX};
+use quorate::timing::{PROMISE, PaxosTimeouts, STRETCH_MAX};
 
 use crate::cluster::RESTART_DELAY;
 use crate::protocol::Protocol;
@@ -73,7 +73,13 @@ impl Bounds<'_> {
         };
         let factors =
             (0..attempts).map(|it| (factor << it.saturating_sub(1).min(4)).min(factor_max));
-        timeout * 3 / 2 * factors.sum()
+        let campaigns = timeout * 3 / 2 * factors.sum();
+        if self.settings.leases {
+            // A timeout that fires during a promise is lost.
+            PROMISE + timeout * 3 / 2 + campaigns
+        } else {
+            campaigns
+        }
     }
 
     /// The time for which a client may wait at a silent node, if the others serve after `outage`.

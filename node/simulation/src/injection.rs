@@ -160,6 +160,7 @@ pub(crate) async fn inject(
             network::impose(Delayed(delay), links_of(id).filter(|_| rng.bool()))
         }
         Kind::Pause => scheduler::pause(id),
+        Kind::Drift if cluster.plan.settings.leases => clock::drift(id, pick(rng, &[95, 105])),
         Kind::Drift => clock::drift(id, pick(rng, &[25, 80, 125, 400])),
         Kind::SlowDisk => disk::impose(id, Slow(fault.duration / pick(rng, &[2, 8, 32]))),
         Kind::NearlyFullDisk => disk::impose(id, NearlyFull(pick(rng, &[99, 30]))),

@@ -58,7 +58,9 @@ pub mod harness {
         add_client_latency, add_latency, count_dials, inject_faults, isolate, stall, throttle,
     };
     pub use crate::plan::{directed_plan, fast_plan};
-    pub use crate::raft::{MemberBoot, restart_with_stale_votes, scenario as raft};
+    pub use crate::raft::{
+        Absence, MemberBoot, read_at_deposed_leader, restart_with_stale_votes, scenario as raft,
+    };
     pub use crate::scenarios::run_with;
     pub use crate::state_machine::MachineCluster;
     pub use crate::world::disk::space::leave_free;

@@ -47,7 +47,12 @@ impl Plan {
             Mix::draw(rng, protocol, climate),
             Duration::from_secs(seconds),
         );
-        let settings = Settings::draw(rng, mix.nodes, climate, period);
+        let mut settings = Settings::draw(rng, mix.nodes, climate, period);
+        if protocol == Protocol::Raft && Rng::with_seed(!seed).u8(..4) == 0 {
+            settings.leases = true;
+            // Such a store cannot be converted.
+            settings.conversions = 0;
+        }
         let mut faults = draw_faults(rng, protocol, &mix, period);
         // A store is created only once, so random times would seldom hit its creation.
         for _ in 0..pick(rng, &[0, 0, settings.nodes]) {
@@ -189,9 +194,14 @@ fn draw_faults(rng: &mut Rng, protocol: Protocol, mix: &Mix, period: Duration) -
 impl Display for Plan {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Settings { nodes, clients, .. } = self.settings;
+        let leases = if self.settings.leases {
+            " with leases"
+        } else {
+            ""
+        };
         write!(
             f,
-            "seed {} ({}, nodes: {nodes}, clients: {clients})",
+            "seed {} ({}{leases}, nodes: {nodes}, clients: {clients})",
             self.seed,
             self.protocol.name()
         )

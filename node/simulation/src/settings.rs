@@ -69,6 +69,8 @@ pub(crate) struct Settings {
     pub(crate) ledger: LedgerSettings,
     pub(crate) node: NodeSettings,
     pub(crate) raft: KeyValueSettings,
+    /// Whether Raft's leaders serve reads from leases. Clocks then drift by at most 5 %.
+    pub(crate) leases: bool,
     pub(crate) limits: Limits,
     /// Whether nodes can write their roster file.
     pub(crate) keeps_roster_file: bool,
@@ -167,6 +169,7 @@ impl Settings {
                 election: Duration::from_millis(election),
                 snapshot_bytes: threshold(rng) as u64,
             },
+            leases: false,
             limits,
             keeps_roster_file: rng.bool(),
             clients_know_disks: rng.bool(),

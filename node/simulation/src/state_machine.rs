@@ -80,7 +80,10 @@ impl<M: StateMachine> MachineCluster<M> {
             ),
             other => panic!("{other:?} has no log"),
         };
-        let description = configure(description.expect("the addresses are valid"));
+        let mut description = configure(description.expect("the addresses are valid"));
+        if plan.settings.leases {
+            description = description.reads_by_lease();
+        }
         Self::create_stores(size, handshake).expect("no fault has begun");
         let latest = Rc::default();
         let program = {

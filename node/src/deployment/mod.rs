@@ -129,7 +129,7 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
 
     /// Sets the duration of each timer. The function is called whenever a timer is set, so it may
     /// randomise the duration. The default is the [protocol's](Protocol::default_timeout), or else
-    /// 100 ms.
+    /// 100 ms. A timer with [clock assumptions](Protocol::clock_assumptions) keeps its default.
     #[must_use]
     pub fn timers(
         mut self,

@@ -34,6 +34,6 @@ pub(crate) use simulator::{cache_bytes, file_system, reach, roster_rules, secret
 pub(crate) use tasks::{spawn, spawn_until};
 pub(crate) use threads::{STACK_BYTES, on_large_stack, thread_builder};
 pub use time::{Elapsed, elapsed, now, sleep, timeout};
-pub(crate) use time::{Timer, block_for, deadline_in, sleep_until, timeout_at};
+pub(crate) use time::{Timer, block_for, continuous_now, deadline_in, sleep_until, timeout_at};
 pub use tunable::Tunable;
 pub(crate) use worker::Worker;

@@ -1,9 +1,11 @@
 //! The monotonic clock and its timers.
 
 use std::future::pending;
+use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
 use futures_util::future::Either;
+use rustix::time::{ClockId, clock_gettime};
 use tokio::task::coop::unconstrained;
 use tokio::time::{Instant as Deadline, Sleep};
 
@@ -19,6 +21,22 @@ pub struct Elapsed;
 pub fn now() -> Instant {
     // Use tokio's clock, so that a user's test can pause time.
     simulator().map_or_else(|| Deadline::now().into(), |simulator| simulator.now())
+}
+
+/// The time on a clock that also runs while the machine is suspended, unlike that of [`now`]. The
+/// instants of the two clocks are not comparable.
+pub(crate) fn continuous_now() -> Instant {
+    #[cfg(target_os = "linux")]
+    const CLOCK: ClockId = ClockId::Boottime;
+    #[cfg(not(target_os = "linux"))]
+    const CLOCK: ClockId = ClockId::Monotonic;
+    static ORIGIN: LazyLock<Instant> = LazyLock::new(Instant::now);
+
+    if let Some(simulator) = simulator() {
+        return simulator.now();
+    }
+    let since_boot = Duration::try_from(clock_gettime(CLOCK));
+    *ORIGIN + since_boot.expect("the time since boot is not negative")
 }
 
 /// The time since an instant. It is zero if the instant is in the future.

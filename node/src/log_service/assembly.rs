@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use quorate::multi_paxos::MultiPaxos;
-use quorate::raft::{Limits, Raft};
+use quorate::raft::{ConfigurationError, Limits, Raft};
 use quorate::roster::{Address, Relocation, Roster};
 use quorate::timing::{LogTimeouts, ROUND_TRIP_MAX};
 
@@ -32,6 +32,9 @@ pub struct MemberSettings {
     /// The protocol's flow control. The node keeps at most one session for each 64 bytes of the
     /// longest frame.
     pub limits: Limits,
+    /// Whether a Raft leader serves reads from a [lease](quorate::raft::Extensions::leases). This is
+    /// fixed when a cluster is created, and must be the same on all its nodes.
+    pub leases: bool,
     /// Tracks the free space on the node's disk.
     pub disk: DiskSpace,
     /// A roster that shows that this node has joined, if it was added to an existing cluster.
@@ -61,6 +64,7 @@ impl Default for MemberSettings {
                 in_flight_bytes_max: 4 << 20,
                 ..Limits::default()
             },
+            leases: false,
             disk: DiskSpace::default(),
             joined: None,
             relocation: None,
@@ -102,6 +106,7 @@ pub(crate) async fn assemble_raft<M: Machine>(
     let (nodes, tls) = (site.nodes.clone(), site.tls.clone());
     let service = MemberService::new(store, &site.cluster, nodes, peers.clone(), tls);
     let protocol = service.protocol(within_frames(settings.limits, &site))?;
+    let protocol = protocol.with_leases(settings.leases);
     site.assemble_with(disks, Some(peers), protocol, service)
 }
 
@@ -110,6 +115,9 @@ pub(crate) async fn assemble_multi_paxos<M: Machine>(
     mut settings: MemberSettings,
     extras: M::Extras,
 ) -> Result<Assembly<MultiPaxos<M>, LogService<M>>, Error> {
+    if settings.leases {
+        return Err(ConfigurationError::NoLeases.into());
+    }
     settings.limits.unmarked_max = settings.limits.unmarked_max.min(UNMARKED_MAX);
     let limits = within_frames(settings.limits, &site);
     let protocol =

@@ -88,7 +88,8 @@ impl Site {
     ///
     /// * The store fails.
     /// * The store's id differs from this node's entry in [`Site::disks`].
-    /// * The settings recorded in the store differ from `Site::fixed`.
+    /// * The settings recorded in the store differ from `Site::fixed`, or from the protocol's use of
+    ///   leases.
     pub async fn assemble<P: Protocol, S: Service<P>>(
         self,
         protocol: P,
@@ -108,7 +109,11 @@ impl Site {
         // Stored settings cannot be changed. A new node therefore stores them only after it has met
         // its peers, so that the operator can correct a mistake until then.
         self.store.keep_settings(&self.fixed)?;
-        let (hello, peers, checks) = (self.hello(disks), self.peers(), self.checks(members));
+        self.store.keep_leases(self.me, protocol.has_leases())?;
+        let (mut hello, peers, checks) = (self.hello(disks), self.peers(), self.checks(members));
+        if protocol.has_leases() {
+            hello = hello.with_leases();
+        }
         let node = Node {
             protocol,
             me: self.me,

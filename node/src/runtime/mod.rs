@@ -35,6 +35,7 @@ use crate::transport::{Outbox, Wire};
 use quorate::protocol::{ProcessId, Protocol, RecordOf, ValueChecks};
 
 mod assembly;
+mod bounded_timers;
 mod disks;
 mod error;
 mod log;
@@ -60,6 +61,7 @@ pub use trace::Trace;
 // Only Quorate's own programs and tests use these.
 #[doc(hidden)]
 pub use {
+    bounded_timers::ClockReading,
     process::{Given, Host, Log, Process},
     timers::Timers,
 };

@@ -7,6 +7,7 @@ use quorate::protocol::{DiskState, Driver, Effect, Input, Outside, ProcessId, Pr
 use smallvec::SmallVec;
 
 use super::Timers;
+use super::bounded_timers::{BoundedTimers, ClockReading};
 
 /// The environment of a process. It sends messages, delivers outputs and chooses timer durations.
 pub trait Host<P: Protocol> {
@@ -16,8 +17,18 @@ pub trait Host<P: Protocol> {
     /// Hands an output to the application.
     fn emit(&mut self, output: P::Output);
 
-    /// The duration of a timer that is being set. `state` is the state after the step.
+    /// The duration of a timer that is being set. `state` is the state after the step. This is not
+    /// called for a timer that the protocol's clock assumptions cover.
     fn duration(&mut self, state: &P::State, timer: &P::Timer) -> Duration;
+
+    /// Reads the clocks before a step of a protocol with clock assumptions. `now` is the time that
+    /// the caller has given for that step.
+    fn read_clocks(&mut self, now: Instant) -> ClockReading {
+        ClockReading {
+            continuous: now,
+            monotonic: now,
+        }
+    }
 
     /// Observes a step, before any of its effects are carried out.
     fn step(&mut self, input: &Input<P>, effects: &[Effect<P>]);
@@ -63,6 +74,8 @@ pub struct Process<P: Protocol> {
     me: ProcessId,
     driver: Driver<P>,
     timers: Timers<P::Timer>,
+    /// Set if the protocol has clock assumptions.
+    bounded: Option<BoundedTimers<P>>,
     /// The number of pending records that have been passed to the log.
     given: usize,
 }
@@ -80,21 +93,34 @@ pub struct Given {
 struct Clocked<'a, P: Protocol, H> {
     host: &'a mut H,
     timers: &'a mut Timers<P::Timer>,
+    bounded: &'a mut Option<BoundedTimers<P>>,
     /// The timers that the current step has set. They start after the step, because their durations
     /// may depend on the new state.
     set: SmallVec<P::Timer, 2>,
 }
 
 impl<'a, P: Protocol, H: Host<P>> Clocked<'a, P, H> {
-    fn new(host: &'a mut H, timers: &'a mut Timers<P::Timer>) -> Self {
-        let set = SmallVec::new();
-        Self { host, timers, set }
+    fn new(
+        host: &'a mut H,
+        timers: &'a mut Timers<P::Timer>,
+        bounded: &'a mut Option<BoundedTimers<P>>,
+    ) -> Self {
+        Self {
+            host,
+            timers,
+            bounded,
+            set: SmallVec::new(),
+        }
     }
 
-    fn start_timers(self, state: &P::State, now: Instant) {
+    fn start_timers(self, protocol: &P, state: &P::State, now: Instant) {
         for timer in self.set {
-            let after = self.host.duration(state, &timer);
-            self.timers.set(timer, now, after);
+            if let Some(bounded) = self.bounded.as_mut().filter(|it| it.covers(&timer)) {
+                bounded.start(protocol, state, timer, self.timers);
+            } else {
+                let after = self.host.duration(state, &timer);
+                self.timers.set(timer, now, after);
+            }
         }
     }
 }
@@ -115,6 +141,9 @@ impl<P: Protocol, H: Host<P>> Outside<P> for Clocked<'_, P, H> {
     fn cancel_timer(&mut self, timer: P::Timer) {
         self.set.retain(|set| *set != timer);
         self.timers.cancel(&timer);
+        if let Some(bounded) = self.bounded {
+            bounded.cancel(&timer);
+        }
     }
 
     fn looks(&self) -> bool {
@@ -136,39 +165,64 @@ impl<P: Protocol> Process<P> {
         host: &mut impl Host<P>,
     ) -> Self {
         let mut timers = Timers::default();
-        let mut outside = Clocked::new(host, &mut timers);
+        let assumptions = protocol.clock_assumptions();
+        let mut bounded = assumptions.map(|it| BoundedTimers::new(it, host.read_clocks(now)));
+        let mut outside = Clocked::new(host, &mut timers, &mut bounded);
         let driver = Driver::start(&protocol, me, durable, &mut outside);
-        outside.start_timers(&driver.state, now);
+        outside.start_timers(&protocol, &driver.state, now);
         Self {
             protocol,
             me,
             driver,
             timers,
+            bounded,
             given: 0,
         }
     }
 
     /// Postpones all timers, so that time spent on work such as recovery does not count towards a
-    /// timeout.
+    /// timeout. A never-late timer still fires before any input that comes after its first deadline.
     pub(crate) fn delay_timers(&mut self, by: Duration) {
         self.timers.delay(by);
     }
 
-    /// Steps the process with one input.
+    /// Steps the process with one input, after any never-late timer that is overdue.
     pub fn step(&mut self, input: Input<P>, now: Instant, host: &mut impl Host<P>) {
-        let mut outside = Clocked::new(host, &mut self.timers);
+        self.fire_overdue(now, host);
+        self.step_at_once(input, now, host);
+    }
+
+    /// Must precede each step.
+    #[inline]
+    fn fire_overdue(&mut self, now: Instant, host: &mut impl Host<P>) {
+        let Some(bounded) = &mut self.bounded else {
+            return;
+        };
+        bounded.before_step(host.read_clocks(now));
+        while let Some(timer) = self.bounded.as_mut().and_then(BoundedTimers::overdue) {
+            self.timers.cancel(&timer);
+            self.step_at_once(Input::Timeout(timer), now, host);
+        }
+    }
+
+    fn step_at_once(&mut self, input: Input<P>, now: Instant, host: &mut impl Host<P>) {
+        let mut outside = Clocked::new(host, &mut self.timers, &mut self.bounded);
         (self.driver).step(&self.protocol, self.me, input, &mut outside);
-        outside.start_timers(&self.driver.state, now);
+        outside.start_timers(&self.protocol, &self.driver.state, now);
     }
 
     /// Steps the process with each timer that has expired by now.
     pub fn fire(&mut self, now: Instant, host: &mut impl Host<P>) {
         // The limit ends the loop even if a timer of no duration sets itself again.
         for _ in 0..self.timers.count() {
+            self.fire_overdue(now, host);
             let Some(timer) = self.timers.fired(now) else {
                 break;
             };
-            self.step(Input::Timeout(timer), now, host);
+            if let Some(bounded) = &mut self.bounded {
+                bounded.cancel(&timer);
+            }
+            self.step_at_once(Input::Timeout(timer), now, host);
         }
     }
 
@@ -184,11 +238,12 @@ impl<P: Protocol> Process<P> {
             "{count} records durable, {} given to the log",
             self.given
         );
+        self.fire_overdue(now, host);
         self.given -= count;
         host.durable(count);
-        let mut outside = Clocked::new(host, &mut self.timers);
+        let mut outside = Clocked::new(host, &mut self.timers, &mut self.bounded);
         (self.driver).durable(&self.protocol, self.me, count, &mut outside);
-        outside.start_timers(&self.driver.state, now);
+        outside.start_timers(&self.protocol, &self.driver.state, now);
     }
 
     /// Passes the new records to the log, normally by appending them. If the records include a

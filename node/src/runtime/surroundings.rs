@@ -8,8 +8,8 @@ use quorate::protocol::{Effect, Input, LogEvent, ProcessId, Protocol, ValueCheck
 use quorate::replicated_log::Alarm;
 use tokio::sync::mpsc::Sender;
 
-use super::{Host, Inspection, Service, Trace};
-use crate::environment::now;
+use super::{ClockReading, Host, Inspection, Service, Trace};
+use crate::environment::{continuous_now, now};
 use crate::transport::{Transport, Urgency, Wire};
 
 /// How long a message [may be deferred](Service::may_wait) so that it can share a packet with the
@@ -108,6 +108,13 @@ impl<P: Protocol, S> Surroundings<P, S> {
 }
 
 impl<P: Protocol, S: Service<P>> Host<P> for Surroundings<P, S> {
+    fn read_clocks(&mut self, _: Instant) -> ClockReading {
+        ClockReading {
+            continuous: continuous_now(),
+            monotonic: now(),
+        }
+    }
+
     fn send(&mut self, to: ProcessId, message: P::Message) {
         if to == self.me {
             return self.send_to_self(message);

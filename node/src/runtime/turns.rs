@@ -377,8 +377,10 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         levels.empty("obsolete blobs", self.obsolete.len());
         levels.empty("replacements of the log", self.replaced_by.iter().len());
         levels.empty("waiting shrinks", self.shrinks.into());
-        // An idle Raft or Multi-Paxos server runs up to two timers. Other idle processes run none.
-        levels.at_most("timers", self.process.timer_count() as u64, 2);
+        // An idle Raft or Multi-Paxos server runs up to two timers, and a promise if it has leases.
+        // Other idle processes run none.
+        let timers_max = 2 + u64::from(self.process.protocol().has_leases());
+        levels.at_most("timers", self.process.timer_count() as u64, timers_max);
         let (bytes, max) = (self.log_bytes as u64, self.log_bytes_max as u64);
         // Even an idle node's log may exceed its limit. Only a write can trigger a checkpoint, so
         // records written during the last checkpoint stay in the log until the next write.

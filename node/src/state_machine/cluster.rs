@@ -126,6 +126,16 @@ impl<M: StateMachine> Cluster<M> {
         self
     }
 
+    /// Lets a Raft leader answer queries from a lease, without waiting for a round of messages.
+    ///
+    /// **A query can then return stale data if a clock drifts by more than 5 %, or stops**, as that
+    /// of a paused virtual machine may. The choice is fixed once a node has run, and nodes that
+    /// disagree about it refuse each other. Multi-Paxos does not start with it.
+    pub fn reads_by_lease(mut self) -> Self {
+        self.settings.leases = true;
+        self
+    }
+
     /// Sets how many bytes of committed commands trigger a snapshot. The default is 64 MiB.
     pub fn snapshot_bytes(mut self, bytes: u64) -> Self {
         self.settings.service.snapshot_bytes = bytes;

@@ -6,6 +6,7 @@ use std::time::Duration;
 use quorate::raft::Limits;
 use quorate::roster::{Address, Roster};
 
+use super::hosted::ON_RAFT;
 use crate::advice::Audience;
 use crate::deployment::{Error, Stores};
 use crate::log_service::{Client, Encoded, KeyValueSettings};
@@ -22,6 +23,7 @@ pub(super) struct Settings {
     pub(super) roster: Option<Roster>,
     pub(super) schema: Schema,
     pub(super) service: KeyValueSettings,
+    pub(super) leases: bool,
     pub(super) sessions_max: usize,
     /// The total timeout of a request.
     pub(super) timeout: Duration,
@@ -50,6 +52,7 @@ impl Settings {
             roster: None,
             schema,
             service: KeyValueSettings::default(),
+            leases: false,
             sessions_max: Limits::default().sessions_max,
             timeout: Duration::from_secs(10),
             allows_remote: false,
@@ -65,6 +68,8 @@ impl Settings {
             "`snapshot_bytes` must not be 0"
         } else if self.sessions_max == 0 {
             "`sessions_max` must not be 0"
+        } else if self.leases && self.protocol != ON_RAFT {
+            "`reads_by_lease` needs Raft, because Multi-Paxos has no leases"
         } else {
             return self.check_types();
         };

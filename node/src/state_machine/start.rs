@@ -127,6 +127,7 @@ impl Launch {
     fn member_settings(&self) -> MemberSettings {
         let mut settings = MemberSettings::default();
         settings.service = self.settings.service.clone();
+        settings.leases = self.settings.leases;
         settings.limits.sessions_max = self.settings.sessions_max;
         settings.allows_remote = self.allows_remote();
         settings

@@ -9,8 +9,8 @@ use super::engine::{Engine, exclusive};
 use super::log::Log;
 use super::opening::{check_format, check_room};
 use super::tables::{
-    self, FORMAT, FORMAT_KEY, FORMAT_WITH_LOG, FORMAT_WITH_ROSTER, IDENTITY, LOG_KEY, OPENED_KEY,
-    ROSTER_KEY,
+    self, FORMAT, FORMAT_KEY, FORMAT_WITH_LEASES, FORMAT_WITH_LOG, FORMAT_WITH_ROSTER, IDENTITY,
+    LOG_KEY, OPENED_KEY, ROSTER_KEY,
 };
 use super::{Error, LOG_FILE_NAME, Store, directory};
 use crate::environment::{Access, file_system};
@@ -62,9 +62,12 @@ impl Store {
     ///
     /// # Errors
     ///
-    /// As for [`Store::open`], or if the disk has too little space.
+    /// As for [`Store::open`], or if the disk has too little space, or if the node has leases.
     pub fn remove_log_file(directory: &Path) -> Result<Conversion, Error> {
         Self::convert(directory, |store, engine| {
+            if check_format(&engine.database)? == FORMAT_WITH_LEASES {
+                return Err(Error::LeasesNeedLog);
+            }
             if let Some(mut log) = engine.log.take() {
                 log.empty(&engine.database)?;
                 let roster = tables::get_bytes(&engine.database, ROSTER_KEY)?;

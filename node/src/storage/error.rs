@@ -2,7 +2,7 @@
 
 use std::io;
 
-use super::tables::{FORMAT, FORMAT_WITH_LOG};
+use super::tables::{FORMAT, FORMAT_WITH_LEASES};
 use super::{Contradiction, Identity, VERSION};
 use crate::advice::Audience;
 use quorate::codec;
@@ -68,7 +68,7 @@ pub enum Error {
     /// The store has an unsupported format.
     #[error(
         "the store has format {found}, but this program supports only {FORMAT} to \
-         {FORMAT_WITH_LOG}: run the version that wrote it"
+         {FORMAT_WITH_LEASES}: run the version that wrote it"
     )]
     Format {
         /// The store's format, or 0 if none is recorded.
@@ -80,6 +80,12 @@ pub enum Error {
          convert it with `Store::remove_log_file`"
     )]
     NeedsLog,
+    /// A store of a cluster with leases would have no log file.
+    #[error(
+        "a node with leases needs a store with a log file, because that keeps out the releases \
+         without leases"
+    )]
+    LeasesNeedLog,
     /// A record has an unsupported version.
     #[error(
         "record {number} of process {process:?} has version {found}, but this program supports \

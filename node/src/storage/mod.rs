@@ -18,8 +18,9 @@
 //! random id: its [`Incarnation`]. Every node records the incarnations of all nodes' stores
 //! ([`Store::keep_disks`]).
 //!
-//! A store also records the cluster's [`FixedSettings`], and refuses other values. Unknown formats
-//! and record versions are refused too. Records of version 1 are [migrated](Store::migrate).
+//! A store also records the cluster's [`FixedSettings`], and refuses other values. Its format
+//! says [whether the cluster has leases](Store::keep_leases). Unknown formats and record versions
+//! are refused too. Records of version 1 are [migrated](Store::migrate).
 //!
 //! # Faults
 //!

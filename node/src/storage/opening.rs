@@ -16,8 +16,8 @@ use super::overlay::Unlocked;
 use super::reader::Contents;
 use super::record::{self, Reference};
 use super::tables::{
-    self, CLOSED_KEY, FORMAT, FORMAT_KEY, FORMAT_WITH_LOG, FORMAT_WITH_ROSTER, IDENTITY,
-    IDENTITY_KEY, INCARNATION_KEY, OPENED_KEY, RECORDS,
+    self, CLOSED_KEY, FORMAT, FORMAT_KEY, FORMAT_WITH_LEASES, FORMAT_WITH_LOG, FORMAT_WITH_ROSTER,
+    IDENTITY, IDENTITY_KEY, INCARNATION_KEY, OPENED_KEY, RECORDS,
 };
 use super::verified::VerifiedDisk;
 use super::{
@@ -274,7 +274,9 @@ impl Store {
         identity.map_or(Ok(()), |identity| check_identity(&database, identity))?;
         migration::add_missing_tables(&database)?;
         let log = match format {
-            FORMAT_WITH_LOG => Some(Log::open(log()?, &database, integrity.clone())?),
+            FORMAT_WITH_LOG | FORMAT_WITH_LEASES => {
+                Some(Log::open(log()?, &database, integrity.clone())?)
+            }
             _ => None,
         };
         Self::of(Engine::new(database, log), integrity)
@@ -380,7 +382,7 @@ pub(super) fn check_room(directory: &Path, room: u64) -> Result<(), Error> {
 /// Returns the store's format number, or an error if this release does not support it.
 pub(super) fn check_format(database: &Database) -> Result<u64, Error> {
     match tables::get_number(database, FORMAT_KEY)?.unwrap_or_default() {
-        known @ (FORMAT | FORMAT_WITH_ROSTER | FORMAT_WITH_LOG) => Ok(known),
+        known @ (FORMAT | FORMAT_WITH_ROSTER | FORMAT_WITH_LOG | FORMAT_WITH_LEASES) => Ok(known),
         found => Err(Error::Format { found }),
     }
 }

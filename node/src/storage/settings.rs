@@ -2,7 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use super::{Error, Store};
+use quorate::protocol::ProcessId;
+
+use super::opening::check_format;
+use super::tables::{self, FORMAT_KEY, FORMAT_WITH_LEASES, FORMAT_WITH_LOG};
+use super::{Error, Store, shared};
+use crate::compatibility::name_of_reads;
 
 /// The key under which the identity table holds the settings. Older releases ignore it.
 const SETTINGS_KEY: &str = "settings";
@@ -57,5 +62,33 @@ impl Store {
             self.write_identity(SETTINGS_KEY, &kept)?;
         }
         Ok(())
+    }
+
+    /// Checks and stores whether the cluster serves reads from leases. That can change only while
+    /// the node `me` has no records, because it has then neither voted nor promised.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::OtherSetting`] if the node has run with the other setting. Also fails if leases
+    /// need the log file that the store lacks, or if the disk fails.
+    pub fn keep_leases(&self, me: ProcessId, leases: bool) -> Result<(), Error> {
+        let format = check_format(&shared(&self.engine).database)?;
+        if leases == (format == FORMAT_WITH_LEASES) {
+            return Ok(());
+        }
+        if self.bytes(me)? > 0 {
+            return Err(Error::OtherSetting {
+                setting: "reads".to_owned(),
+                kept: name_of_reads(!leases).to_owned(),
+                given: name_of_reads(leases).to_owned(),
+            });
+        }
+        let next = match format {
+            FORMAT_WITH_LOG => FORMAT_WITH_LEASES,
+            FORMAT_WITH_LEASES => FORMAT_WITH_LOG,
+            _ => return Err(Error::LeasesNeedLog),
+        };
+        self.check_writable()?;
+        shared(&self.engine).save(|transaction| tables::put_number(transaction, FORMAT_KEY, next))
     }
 }

@@ -23,6 +23,9 @@ pub(super) const FORMAT: u64 = 2;
 pub(super) const FORMAT_WITH_ROSTER: u64 = 3;
 /// The format of a store with a log file. It may have a roster.
 pub(super) const FORMAT_WITH_LOG: u64 = 4;
+/// Like [`FORMAT_WITH_LOG`], in a cluster with leases. A release that knows only the other formats
+/// would break the node's promises.
+pub(super) const FORMAT_WITH_LEASES: u64 = 5;
 
 pub(super) const IDENTITY: TableDefinition<&str, &[u8]> = TableDefinition::new("identity");
 pub(super) const FORMAT_KEY: &str = "format";

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::{Error, frame};
 use crate::compatibility::{
     HAS_LAYOUTS, HAS_LAYOUTS_2, HAS_ROSTERS, HAS_VIEWS, NAME, SHRINKING, SLOW_DISK, VERSION,
+    WITH_LEASES, name_of_reads,
 };
 use crate::environment::roster_rules;
 use crate::storage::DiskDelay;
@@ -60,7 +61,8 @@ pub(super) type Answer = Result<Hello, String>;
 
 impl Hello {
     /// Compares this hello with the received hello `found`. Both must agree on the cluster's name,
-    /// protocol and size, and on the id of each node's store.
+    /// protocol and size, and on the id of each node's store. Two running nodes must also agree on
+    /// leases.
     ///
     /// # Errors
     ///
@@ -72,11 +74,23 @@ impl Hello {
                 expected: self.cluster.clone(),
             });
         }
-        if found.protocol != self.protocol {
+        if found.protocol_without_leases() != self.protocol_without_leases() {
             return Err(Error::OtherProtocol {
                 found: found.protocol.clone(),
                 expected: self.protocol.clone(),
             });
+        }
+        if let (Speaker::Node(me), Speaker::Node(node)) = (self.speaker, found.speaker)
+            && self.has_leases() != found.has_leases()
+        {
+            let why = format!(
+                "it has reads = {}, but node {} has reads = {}, so a read could be stale: give all \
+                 nodes the setting with which the cluster was created",
+                name_of_reads(found.has_leases()),
+                me.0,
+                name_of_reads(self.has_leases())
+            );
+            return Err(Error::OtherSettings { node, why });
         }
         if let (Some(expected), Some(found)) = (self.cluster_size(), found.cluster_size())
             && found != expected
@@ -94,6 +108,20 @@ impl Hello {
         let node = nodes.find(|node| self.disagrees_about(*node, found));
         let node = node.expect("the disks of some node differ");
         Err(Error::OtherDisk { node })
+    }
+
+    pub(crate) fn with_leases(mut self) -> Self {
+        self.protocol.push_str(WITH_LEASES);
+        self
+    }
+
+    fn has_leases(&self) -> bool {
+        self.protocol.ends_with(WITH_LEASES)
+    }
+
+    pub(super) fn protocol_without_leases(&self) -> &str {
+        let name = self.protocol.strip_suffix(WITH_LEASES);
+        name.unwrap_or(&self.protocol)
     }
 
     fn disagrees_about(&self, node: ProcessId, other: &Self) -> bool {

@@ -380,6 +380,9 @@ impl Reception {
                     peer.0
                 ));
             }
+            if let Error::OtherSettings { .. } = error {
+                self.alert_user(format_args!("refused a peer: {error}"));
+            }
             if let (Some(peers), Speaker::Node(peer)) = (&self.checks.members, found.speaker)
                 && matches!(error, Error::OtherDisk { node } if *node == peers.me)
             {
@@ -390,6 +393,7 @@ impl Reception {
 
     fn hello_to_client(&self) -> Hello {
         let mut hello = self.hello.clone();
+        hello.protocol = self.hello.protocol_without_leases().to_owned();
         if self.checks.members.is_some() {
             hello = hello.with_rosters();
         }

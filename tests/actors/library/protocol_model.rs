@@ -1,6 +1,7 @@
 //! `ProtocolModel` with a user's own protocol.
 
-use quorate::protocol::{Effects, Input, ProcessId, Protocol};
+use quorate::protocol::{ClockAssumptions, Effects, Input, ProcessId, Protocol};
+use quorate::timing::{Durations, LEASE, PROMISE};
 use quorate_actors::ProtocolModel;
 use quorate_test_support::with_captured_output;
 use serde::{Deserialize, Serialize};
@@ -136,5 +137,85 @@ fn the_default_disks_can_lose_a_forced_record_that_follows_an_output_of_its_step
             .check()
             .always("one vote", |_, votes| votes.len() <= 1);
         assert_eq!(check.check().properties[0].holds, Some(!is_late));
+    }
+}
+
+/// Process 0 has a lease from its start, and emits if it then hears that process 1 has taken over.
+/// Process 1 takes over after its promise.
+#[derive(Clone, Debug)]
+struct Lease {
+    drift: Option<f64>,
+}
+
+impl Protocol for Lease {
+    /// Whether the timer runs.
+    type State = bool;
+    type Message = ();
+    /// The timer's owner.
+    type Timer = u16;
+    type Durable = Option<()>;
+    type Request = ();
+    type Output = ();
+
+    fn processes(&self) -> usize {
+        2
+    }
+
+    fn name(&self, process: ProcessId) -> String {
+        format!("process {process:?}")
+    }
+
+    fn initial(&self, _: ProcessId) -> bool {
+        false
+    }
+
+    fn step(&self, me: ProcessId, runs: &mut bool, input: Input<Self>, to: &mut dyn Effects<Self>) {
+        match input {
+            Input::Start(None) => {
+                *runs = true;
+                to.set_timer(me.0);
+                to.persist(());
+            }
+            Input::Timeout(owner) => {
+                *runs = false;
+                if owner == 1 {
+                    to.send(ProcessId(0), ());
+                }
+            }
+            Input::Receive { .. } if *runs => to.emit(()),
+            _ => {}
+        }
+    }
+
+    fn timers(&self, _: &bool) -> Vec<u16> {
+        unreachable!("the model follows the effects")
+    }
+
+    fn durable(&self, _: &bool) -> Option<()> {
+        Some(())
+    }
+
+    fn default_timeout(&self, _: &bool, owner: &u16) -> Option<Durations> {
+        let duration = [LEASE, PROMISE][usize::from(*owner)];
+        Some(duration..=duration)
+    }
+
+    fn clock_assumptions(&self) -> Option<ClockAssumptions<u16>> {
+        let assumptions = ClockAssumptions::with_drift(self.drift?);
+        Some(
+            assumptions
+                .never_late(|it| *it == 0)
+                .never_early(|it| *it == 1),
+        )
+    }
+}
+
+#[test]
+fn the_model_of_a_protocol_has_its_clock_assumptions() {
+    for (drift, is_safe) in [(Some(0.05), true), (Some(0.06), false), (None, false)] {
+        let check = ProtocolModel::new(Lease { drift }).atomic_disks().check();
+        let check = check.always("the lease ends first", |_, outputs| outputs.is_empty());
+        let report = check.partial_synchrony().check();
+        assert_eq!(report.properties[0].holds, Some(is_safe), "{drift:?}");
     }
 }

@@ -112,8 +112,8 @@ pub fn describe_with_pre_vote<P: Log>(nodes: u16) -> Deployment<P> {
 pub fn timers(milliseconds: u64) -> impl Fn(&Timer) -> Duration {
     move |timer| match timer {
         Timer::Heartbeat => Duration::from_millis(50),
-        Timer::Silence => Duration::from_millis(milliseconds),
         Timer::Election => Duration::from_millis(fastrand::u64(milliseconds..2 * milliseconds)),
+        _ => Duration::from_millis(milliseconds),
     }
 }
 

@@ -6,6 +6,7 @@ mod causes;
 pub mod deployed;
 mod deployment_faults;
 pub mod jobs;
+mod leases;
 mod long_frames;
 pub mod own_process;
 mod resets;

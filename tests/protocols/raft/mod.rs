@@ -19,6 +19,7 @@ mod thesis_4_2;
 mod thesis_6_2;
 mod thesis_6_3;
 mod thesis_6_4;
+mod thesis_6_4_1;
 mod thesis_9_6;
 mod transcript;
 mod transcripts;

@@ -287,6 +287,25 @@ impl Case {
         self
     }
 
+    /// Makes the outcome depend on time. Each actor starts both timers, and some messages do nothing
+    /// but restart one, as a heartbeat does.
+    #[must_use]
+    pub fn with_racing_timers(mut self, random: &mut Rng) -> Self {
+        self.is_symmetric = false;
+        for actor in &mut self.actors {
+            let rules = Arc::make_mut(&mut actor.rules);
+            let start = rules.entry((0, Input::Start)).or_default();
+            start.extend([set(random, 0), set(random, 1)]);
+            for (level, message) in iproduct!(0..=TOP_LEVEL, 0..=LAST_MESSAGE) {
+                if chance(random, 25) {
+                    let timer = random.u8(..2);
+                    rules.insert((level, Input::Message(message)), vec![set(random, timer)]);
+                }
+            }
+        }
+        self
+    }
+
     /// Turns the actors into processes with disks. Their levels only rise, so that they write
     /// finitely many records. A message separates any two records of one step.
     #[must_use]

@@ -19,6 +19,6 @@ mod world;
 
 pub use generator::{Case, History, Model, Peer, State, Transport};
 pub use properties::{Predicate, Property, Tuple, View};
-pub use runs::{Guard, Runs, Stabilisation, Timers};
+pub use runs::{Guard, Runs, Stabilisation, TimerBounds, Timers};
 pub use search::{Graph, Wait};
 pub use world::Event;

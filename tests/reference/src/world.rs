@@ -42,12 +42,19 @@ pub(crate) struct Clock {
     pub most: u8,
     /// The least and the most milliseconds with which the timer was set.
     pub range: (u8, u8),
+    /// The milliseconds since the timer was set, before stabilisation.
+    pub age: u8,
 }
 
 impl Clock {
     pub fn new(range: (u8, u8)) -> Self {
         let (least, most) = range;
-        Self { least, most, range }
+        Self {
+            least,
+            most,
+            range,
+            age: 0,
+        }
     }
 }
 

@@ -212,6 +212,16 @@ fn restricted(mut check: Phased, options: &Stabilisation) -> Phased {
     if options.timers == Timers::FromStart {
         check = check.timed_from_start().assume_no_transient_faults();
     }
+    if let Some(bounds) = options.timer_bounds.clone() {
+        check = check.clock_drift(f64::from(bounds.drift) / 100.0);
+        if bounds.has_pauses {
+            check = check
+                .never_early(move |timer| bounds.never_early.contains(timer))
+                .never_late(move |timer| bounds.never_late.contains(timer));
+        } else {
+            check = check.timed_from_start();
+        }
+    }
     if let Some(bound) = options.bound {
         check = check.bound(move |state| state.level <= bound);
     }

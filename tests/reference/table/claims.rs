@@ -1,7 +1,7 @@
 //! Draws the options of a check, and says which runs the check then claims to cover.
 
 use fastrand::Rng;
-use quorate_reference::{Case, Guard, Runs, Stabilisation, Timers, Transport};
+use quorate_reference::{Case, Guard, Runs, Stabilisation, TimerBounds, Timers, Transport};
 
 fn sometimes(random: &mut Rng) -> bool {
     random.u8(..4) == 0
@@ -103,6 +103,63 @@ pub fn timed_runs(random: &mut Rng, case: &mut Case) -> Runs {
         has_only_early_safety: false,
         has_ordered_links: sometimes(random),
         ..stabilisation(random, case, Timers::FromStart)
+    })
+}
+
+fn one_sided(random: &mut Rng) -> TimerBounds {
+    let options: [[&[u8]; 2]; 6] = [
+        [&[0], &[1]],
+        [&[1], &[0]],
+        [&[0, 1], &[0]],
+        [&[0], &[0, 1]],
+        [&[0, 1], &[0, 1]],
+        [&[], &[1]],
+    ];
+    let [never_early, never_late] = options[random.usize(..options.len())];
+    TimerBounds {
+        never_early: never_early.to_vec(),
+        never_late: never_late.to_vec(),
+        drift: 0,
+        has_pauses: true,
+    }
+}
+
+fn drift(random: &mut Rng) -> u8 {
+    [0, 0, 0, 20][random.usize(..4)]
+}
+
+/// The runs before stabilisation, in which some timers are never early or never late.
+pub fn runs_with_clocks(random: &mut Rng, _: &mut Case) -> Runs {
+    Runs::Stabilising(Stabilisation {
+        bound: sometimes(random).then_some(2),
+        timer_bounds: Some(TimerBounds {
+            drift: drift(random),
+            ..one_sided(random)
+        }),
+        ..Stabilisation::default()
+    })
+}
+
+/// The same runs, which then stabilise.
+pub fn stabilising_runs_with_clocks(random: &mut Rng, case: &mut Case) -> Runs {
+    Runs::Stabilising(Stabilisation {
+        timer_bounds: Some(one_sided(random)),
+        has_only_early_safety: true,
+        postponed: Vec::new(),
+        ..with_durations(random, case)
+    })
+}
+
+/// The runs with delays and faults, in which every timer obeys its durations and no actor pauses.
+pub fn timed_runs_with_faults(random: &mut Rng, _: &mut Case) -> Runs {
+    Runs::Stabilising(Stabilisation {
+        timer_bounds: Some(TimerBounds {
+            never_early: vec![0, 1],
+            never_late: vec![0, 1],
+            drift: drift(random),
+            has_pauses: false,
+        }),
+        ..Stabilisation::default()
     })
 }
 

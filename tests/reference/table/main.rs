@@ -81,6 +81,15 @@ const TURNS: Row = Row {
     ..TIMED
 };
 
+/// The search in which some timers are never early or never late.
+const CLOCKED: Row = Row {
+    models: 15,
+    states_max: 1200,
+    case: |random| mostly_unreliable(Case::random(random), random).with_racing_timers(random),
+    runs: claims::runs_with_clocks,
+    ..REDUCED
+};
+
 const GUARDED: Row = Row {
     models: 150,
     states_max: 200,
@@ -575,6 +584,43 @@ fn timed_from_start_agrees_with_the_reference() {
 }
 
 #[test]
+fn timed_from_start_with_faults_agrees_with_the_reference() {
+    Row {
+        runs: claims::timed_runs_with_faults,
+        ..CLOCKED
+    }
+    .assert_laws();
+}
+
+#[test]
+fn one_sided_timers_agree_with_the_reference() {
+    CLOCKED.assert_laws();
+}
+
+#[test]
+fn merged_states_and_spent_messages_with_one_sided_timers_agree_with_the_reference() {
+    Row {
+        case: |random| unreliable(Case::random(random)).with_racing_timers(random),
+        check: |task| checked(&with_spent(task).merging(), task),
+        models: 10,
+        ..CLOCKED
+    }
+    .assert_laws();
+}
+
+#[test]
+fn liveness_after_one_sided_timers_agrees_with_the_reference() {
+    Row {
+        runs: claims::stabilising_runs_with_clocks,
+        properties: &[SCOPED, GOALS],
+        models: 8,
+        states_max: 2000,
+        ..CLOCKED
+    }
+    .assert_laws();
+}
+
+#[test]
 fn the_guard_agrees_with_the_reference() {
     GUARDED.assert_laws();
 }
@@ -674,6 +720,14 @@ fn simulate_agrees_with_the_reference() {
         }
         .assert_laws();
     }
+    Row {
+        models: 8,
+        properties: &[JOINT, STEPS],
+        check,
+        coverage,
+        ..CLOCKED
+    }
+    .assert_laws();
 }
 
 /// Without delays, a sample takes the runs that the exhaustive search covers.

@@ -164,7 +164,7 @@ impl Host<Raft<Sum>> for Others {
             Timer::Heartbeat => Duration::from_millis(50),
             // The same leads throughout.
             Timer::Election if self.me == LEADER => Duration::from_millis(100),
-            Timer::Election | Timer::Silence => Duration::from_secs(60),
+            _ => Duration::from_secs(60),
         }
     }
 

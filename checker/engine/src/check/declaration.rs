@@ -18,7 +18,7 @@ use crate::properties::{
 use crate::search::Settings;
 use crate::search::actors::erased::{self, ActorsState, Assumed, State, Synchrony};
 use crate::search::actors::{
-    CheckableActor, Disks, History, PartialSynchrony, Scopes, explore_actors,
+    CheckableActor, Disks, History, PartialSynchrony, Scopes, TimerBounds, explore_actors,
 };
 use crate::search::arrivals::ByValue;
 use crate::search::erased::{ErasedModel, erased_exploration, erased_fairness, erased_property};
@@ -41,6 +41,8 @@ pub struct Declaration<M: Model> {
     pub assumed: Assumed,
     /// For an `ActorModel`, the `Disks` that replace Stateright's atomic ones.
     disks: Option<Arc<dyn Any + Send + Sync>>,
+    /// For an `ActorModel`, the `TimerBounds` that its actors have declared.
+    timer_bounds: Option<Arc<dyn Any + Send + Sync>>,
     /// Which writes a crash loses, if the actors model their disks themselves.
     pub own_disks: Option<&'static str>,
     pub(super) guarded_parts: Option<GuardedParts>,
@@ -86,6 +88,7 @@ impl<M: Checkable> Declaration<M> {
             scopes: Scopes::default(),
             assumed: Assumed::default(),
             disks: None,
+            timer_bounds: None,
             own_disks: None,
             guarded_parts: None,
             as_actors: None,
@@ -263,6 +266,10 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
     }
 
     pub(super) fn erased_actors(&self) -> Synchrony {
+        assert!(
+            self.timer_bounds.is_none(),
+            "the protocol relies on its clocks, so its check needs `partial_synchrony`"
+        );
         self.phased().erased(&self.scopes)
     }
 
@@ -288,12 +295,22 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
         self.disks = Some(Arc::new(disks));
     }
 
+    /// The declaration must come from [`Self::erasing`].
+    pub fn set_timer_bounds(&mut self, bounds: TimerBounds<A::Timer>) {
+        self.timer_bounds = Some(Arc::new(bounds));
+    }
+
     pub(super) fn has_disks(&self) -> bool {
         self.disks.is_some()
     }
 
     fn phased(&self) -> PartialSynchrony<A, C, H> {
         let mut model = PartialSynchrony::new(Arc::clone(&self.model));
+        let bounds = self.timer_bounds.as_deref();
+        if let Some(bounds) = bounds.and_then(|it| it.downcast_ref::<TimerBounds<A::Timer>>()) {
+            model.timer_bounds = bounds.clone();
+            model.demand_durations();
+        }
         if let Some(assumption) = self.own_disks {
             model.disks = assumption;
         }
@@ -316,11 +333,11 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
                 .fairness
                 .iter()
                 .map(|own| erased::erased_fairness(&it.model, own));
-            // A representative would drop the state of a wrapper.
+            // A representative would drop the state of a wrapper, and would not permute the ages.
             let representative = it
                 .representative
                 .clone()
-                .filter(|_| it.model.wrapper.is_none());
+                .filter(|_| it.model.wrapper.is_none() && !it.model.has_ages());
             let representative = representative.map(erased::phased_representative);
             let mut model = it.model.erased(&it.scopes);
             model.apply_defaults(&it.scopes, it.assumed);

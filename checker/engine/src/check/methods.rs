@@ -11,11 +11,12 @@ use crate::properties::{Exploration, NO_DEADLOCK, Parts, Property, Run};
 use crate::search::actors::erased::{Action, State, Synchrony};
 use crate::search::actors::{
     DELIVERIES_END, Declined, Facts, NOT_REPLAYED, PhasedAction, Reduced, confirm, explore_timed,
-    explore_tuples, walk_actors, without_search,
+    explore_tuples, walk_actors, with_times, without_search,
 };
 use crate::search::arrivals::check_again;
 use crate::search::erased::{
-    ErasedAction, ErasedModel, ErasedState, check_erased, erased_exploration, walk_erased,
+    ErasedAction, ErasedModel, ErasedState, check_erased, erased_exploration, erased_run,
+    revealed_run, walk_erased,
 };
 use crate::search::{Engine, Search, Settings, Walks};
 use crate::tell;
@@ -51,10 +52,11 @@ pub enum Coverage {
     AllRuns,
     BeforeStabilisation,
     BothPhases,
-    /// The model is timed from its start.
+    /// The model is timed from its start, and the runs have delays and the model's faults.
+    TimedWithFaults,
+    /// The model is timed from its start, and the runs have neither.
     TimedRuns,
-    /// The model is timed from its start, but the search cannot evaluate the property in timed
-    /// runs.
+    /// Likewise, but the search cannot evaluate the property in those runs.
     NoRun,
 }
 
@@ -69,8 +71,9 @@ impl Strategy {
         }
         let (properties, _) = selected(check.claimed.parts(), &check.names(settings));
         // A goal that stays reachable with more messages need not stay reachable with fewer.
+        let has_liveness = properties.iter().any(|it| it.condition.is_liveness());
         let reduces = settings.search != Search::Full
-            && !check.is_timed_from_start()
+            && (!check.is_timed_from_start() || check.has_ages() && !has_liveness)
             && !properties
                 .iter()
                 .any(|it| it.condition.is_stays_reachable());
@@ -103,6 +106,9 @@ impl Strategy {
         let Some(phases) = check.phases() else {
             return Coverage::AllRuns;
         };
+        if phases.is_timed_with_faults() && !matches!(self, Self::Walks(_)) {
+            return Coverage::TimedWithFaults;
+        }
         let continues = self.stabilises() && phases.throughout.contains(&property);
         match (phases.is_timed_from_start, continues) {
             (false, false) => Coverage::BeforeStabilisation,
@@ -248,8 +254,17 @@ impl Task<'_> {
         let found = self.erased(interim.exploration);
         self.earlier.borrow_mut().keep(&found, &interim.facts);
         if let Some(early) = self.early {
-            early(found);
+            early(self.with_times(found));
         }
+    }
+
+    /// Gives the steps of each run their times, if some timers are never early or never late.
+    pub(super) fn with_times(&self, found: Exploration<ErasedModel>) -> Exploration<ErasedModel> {
+        let Some(model) = self.phases().filter(|it| it.has_ages()) else {
+            return found;
+        };
+        let run = |it: &Run<ErasedModel>| erased_run(&with_times(model, &revealed_run(it)));
+        found.map(&Clone::clone, &run, &|it| Some(it.clone()))
     }
 
     /// Runs Stateright's search with reductions. A model that they do not suit is left undecided.

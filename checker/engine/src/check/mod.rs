@@ -149,6 +149,11 @@ impl ErasedCheck {
         self.phases().is_some_and(|it| it.is_timed_from_start)
     }
 
+    /// Whether time restricts the steps before stabilisation.
+    pub fn has_ages(&self) -> bool {
+        self.phases().is_some_and(Synchrony::has_ages)
+    }
+
     /// The `ActorModel` that the model is, guards or makes partially synchronous.
     pub fn actor_model(&self) -> Option<ErasedModel> {
         if let Some(guarded) = &self.guarded {
@@ -270,7 +275,7 @@ impl ErasedCheck {
 
     /// Prefers the search by rounds, which supports neither stabilisation nor liveness.
     pub fn go_by_rounds(&mut self) {
-        if self.is_timed_from_start() {
+        if self.is_timed_from_start() || self.has_ages() {
             return;
         }
         let liveness = (self.claimed.properties).extract_if(.., |it| it.condition.is_liveness());
@@ -307,6 +312,7 @@ impl ErasedCheck {
         let task = self.task(methods[0], &settings, early);
         let (method, mut result) = methods::first_applicable(&methods, &task);
         task.earlier.take().restore(&mut result);
+        result.exploration = task.with_times(result.exploration);
         verdicts::conclude(&task, method, result)
     }
 
@@ -329,7 +335,11 @@ impl ErasedCheck {
             is_symmetric = false;
         }
         let mut model = self.claimed.model.clone();
-        if let Some(phases) = self.phases() {
+        if let Some(mut phases) = self.phases().cloned() {
+            // Without a goal, the runs with instant messages add nothing to those with delays.
+            if phases.is_timed_with_faults() && method.is_own_search() && liveness.is_none() {
+                phases.throughout.clear();
+            }
             let stabilises = (method.stabilises() || settings.confirms_liveness)
                 && (liveness.is_some() || names.iter().any(|it| phases.throughout.contains(it)));
             // A walk needs the drops, which keep its network small.

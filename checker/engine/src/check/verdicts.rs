@@ -8,9 +8,9 @@ use stateright::Model;
 use super::Task;
 use super::methods::{Coverage, Strategy};
 use super::stop::Stop;
-use crate::properties::{Answer, End, Exploration, Run, SYMMETRIC, Verdict};
+use crate::properties::{Answer, End, Exploration, NO_DEADLOCK, Property, Run, SYMMETRIC, Verdict};
 use crate::search::Engine;
-use crate::search::actors::{DELIVERIES_END, Facts, Reduced};
+use crate::search::actors::{DELIVERIES_END, Durations, Facts, Reduced};
 use crate::search::erased::ErasedModel;
 use crate::search::strays::StrayMessage;
 
@@ -20,6 +20,8 @@ const NO_CRASH: &str = "It tolerates crashes that no run has, because the bounda
 const NEVER_DUE: &str = "Its goal is never false after stabilisation.";
 const NOT_TIMED: &str = "Timed runs need the default engine, and a property that cannot read the \
                          network: see `ModelCheck::invariant`. `sample` accepts any invariant.";
+const DEADLOCK_IN_TIME: &str = "Time can keep a timer from ever firing, which this property does \
+                                not notice. Check a `Liveness` property instead.";
 pub(super) const HIDES_ACTORS: &str = "It may hold only because an actor crashes, or because a message arrives \
     again. The model wraps an `ActorModel`, so call `ModelCheck::actor_state`.";
 
@@ -48,11 +50,12 @@ pub(super) fn conclude(task: &Task<'_>, method: Strategy, result: Reduced<Erased
     checked.omit_deliveries_end();
     checked.apply_coverage(task);
     checked.apply_omitted_faults(task);
+    checked.apply_timer_bounds(task);
     for name in withdraw_hidden(&mut checked.found, &task.check.needing_actor_state) {
         checked.facts.refuse(name, HIDES_ACTORS.to_owned(), false);
     }
     if let Some(why) = (task.check.guarded.as_ref()).and_then(|it| it.model.exceeded_cap()) {
-        checked.withdraw_passes(&why);
+        checked.withdraw_passes(&why, |_| true);
     }
     if let Some(phases) = task.phases()
         && let Some(why) = phases.ignored_duration()
@@ -173,17 +176,29 @@ impl Checked {
             return;
         }
         let why = format!(
-            "The model allows {}, which runs that are timed from their start do not have. To give \
+            "The model allows {}, but liveness is checked only in timed runs without them. To give \
              these faults up, call `ModelCheck::assume_no_transient_faults`.",
             faults.join(" and ")
         );
-        self.withdraw_passes(&why);
+        self.withdraw_passes(&why, |it| it.condition.is_liveness());
     }
 
-    /// Leaves each property undecided that has neither an example nor a counterexample.
-    fn withdraw_passes(&mut self, why: &str) {
+    /// Withdraws the passes that the timers which are never early or never late put in doubt.
+    fn apply_timer_bounds(&mut self, task: &Task<'_>) {
+        let Some(phases) = task.phases().filter(|it| it.has_ages()) else {
+            return;
+        };
+        self.withdraw_passes(DEADLOCK_IN_TIME, |it| it.name == NO_DEADLOCK);
+        if let Some(why) = phases.durations.as_ref().and_then(Durations::refused_bound) {
+            self.withdraw_passes(why, |_| true);
+        }
+    }
+
+    /// Leaves each selected property undecided that has neither an example nor a counterexample.
+    fn withdraw_passes(&mut self, why: &str, is_selected: fn(&Property<ErasedModel>) -> bool) {
         let is_exhausted = self.is_exhausted();
-        for it in &mut self.found.verdicts {
+        let verdicts = self.found.verdicts.iter_mut();
+        for it in verdicts.filter(|it| is_selected(&it.property)) {
             let rests_on_absence = match it.answer {
                 Answer::Holds => !it.property.condition.witness_is_example(),
                 Answer::Fails => it.witness.is_none(),
@@ -271,7 +286,7 @@ impl Checked {
         for it in self.found.verdicts.iter_mut().filter(|it| it.holds()) {
             let name = it.property.name;
             let why = match self.method.coverage(task.check, name) {
-                Coverage::AllRuns | Coverage::BeforeStabilisation
+                Coverage::AllRuns | Coverage::BeforeStabilisation | Coverage::TimedWithFaults
                     if removes_all && is_safety(it) && name != SYMMETRIC =>
                 {
                     Some(NO_STEP)

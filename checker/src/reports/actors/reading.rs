@@ -12,6 +12,7 @@ use crate::properties::validate::steps;
 use crate::properties::{Checkable, Run};
 use crate::reports::shown::{Fact, Scope};
 use crate::reports::words::words;
+use crate::search::actors::Expiry;
 
 /// The `Debug` output of a user-defined value, such as a message, on one line.
 #[derive(Clone, Default, Eq, Hash, Ord, PartialEq, PartialOrd)]
@@ -94,9 +95,8 @@ pub enum Network {
 pub struct Actor {
     pub state: Text,
     pub timers: Vec<Text>,
-    /// The earliest and latest expiry time of each timer. This list is filled only after faults
-    /// have ended, and only if the model gives its timers durations.
-    pub expiries: Vec<(Text, [Duration; 2])>,
+    /// The timers that cannot fire at any time, each with the times at which it can.
+    pub expiries: Vec<(Text, Expiry)>,
     /// The random choices that the actor has yet to make, each with its name and possible values.
     pub choices: Vec<Text>,
     pub storage: Option<Text>,
@@ -385,7 +385,7 @@ fn link(entry: &str) -> Vec<Envelope> {
 pub(super) struct Reader<M: Model> {
     pub state: Box<StateReader<M>>,
     pub action: fn(&M::Action) -> Action,
-    /// Returns the time at which an action occurs, measured from the moment when faults end.
+    /// Returns the time at which an action occurs, measured from the start of its phase.
     /// Returns `None` for an untimed action.
     pub time: fn(&M, &M::State, &M::Action) -> Option<Duration>,
     pub is_overdue: fn(&M, &M::State, &str) -> bool,

@@ -11,7 +11,7 @@ use super::reading::{Action, Reader, Removed, State, Text};
 use crate::properties::{Condition, Property, Run};
 use crate::reports::model_view::{Found, ModelView};
 use crate::reports::report::RunReport;
-use crate::search::actors::Moment;
+use crate::search::actors::{Expiry, Moment};
 use crate::search::model_stepper::explore_model;
 
 #[derive(Clone, Debug)]
@@ -66,10 +66,14 @@ impl Recording {
         let mut earlier_in_flight = 0;
         let read = |it: &Moment| {
             let mut state = State::read(&it.state);
-            for (id, timer, expiry) in &it.timers {
+            for (id, timer, time) in &it.timers {
+                let expiry = Expiry {
+                    earliest: Some(*time),
+                    latest: Some(*time),
+                };
                 state.actors[usize::from(*id)]
                     .expiries
-                    .push((Text::read(timer), [*expiry; 2]));
+                    .push((Text::read(timer), expiry));
             }
             let in_flight = it.state.network.len();
             let removed = if std::mem::replace(&mut earlier_in_flight, in_flight) <= in_flight {

@@ -21,7 +21,7 @@ use crate::reports::shown::{
 };
 use crate::reports::times::milliseconds;
 use crate::search::actors::erased::{self, ActorsState, Synchrony};
-use crate::search::actors::{GuardedAction, GuardedState, PhasedAction};
+use crate::search::actors::{Expiry, GuardedAction, GuardedState, PhasedAction};
 use crate::search::erased::{ErasedModel, ErasedState};
 
 /// Shows the states and runs of an `ActorModel`.
@@ -266,15 +266,19 @@ fn is_of_member(change: &str) -> bool {
 }
 
 /// Formats the interval in which a timer may expire.
-fn expiry([earliest, latest]: [Duration; 2]) -> String {
-    match earliest == latest {
-        true => format!("at {}", milliseconds(latest)),
-        false => format!(
-            "from {} to {}",
-            milliseconds(earliest),
-            milliseconds(latest)
-        ),
+fn expiry(times: Expiry) -> String {
+    match [times.earliest, times.latest].map(|it| it.map(milliseconds)) {
+        [Some(earliest), Some(latest)] if earliest == latest => format!("at {latest}"),
+        [Some(earliest), Some(latest)] => format!("from {earliest} to {latest}"),
+        [Some(earliest), None] => format!("at {earliest} or later"),
+        [None, Some(latest)] => format!("by {latest}"),
+        [None, None] => "at any time".to_owned(),
     }
+}
+
+/// After stabilisation, the earliest expiry of a running timer advances with the time.
+fn is_same_setting(old: Expiry, new: Expiry) -> bool {
+    old == new || old.latest.is_some() && old.latest == new.latest
 }
 
 impl Narrator {
@@ -369,7 +373,7 @@ impl Narrator {
         let fires = |timer: &Text| *action == Action::Timeout(id, timer.clone());
         for (timer, times) in &new.expiries {
             if fires(timer)
-                || !(old.expiries.iter()).any(|it| it.0 == *timer && it.1[1] == times[1])
+                || !(old.expiries.iter()).any(|it| it.0 == *timer && is_same_setting(it.1, *times))
             {
                 effects.push(format!(
                     "{name} sets the timer {timer} to expire {}",
@@ -436,7 +440,10 @@ impl Narrator {
         for (id, actor) in state.actors.iter().enumerate() {
             let fires = |timer: &Text| (id, self.sentence(&Action::Timeout(id, timer.clone())));
             // Omit timers that have expiry times. They are already shown with the actor's state.
-            let timers = actor.timers.iter().filter(|_| actor.expiries.is_empty());
+            let timers = actor
+                .timers
+                .iter()
+                .filter(|timer| actor.expiries.iter().all(|it| it.0 != **timer));
             scene.timers.extend(timers.map(fires));
         }
         scene

@@ -29,6 +29,14 @@ pub struct Clients {
     #[arg(long, value_name = "COUNT")]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reads: Option<u8>,
+    /// Let leaders serve reads from leases; the scenario reads then has the script rwr (Raft only)
+    #[arg(long)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub leases: bool,
+    /// How far clocks drift, for --leases [default: 5]
+    #[arg(long, value_name = "PERCENT")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub drift: Option<u8>,
     /// How often a command may be in a log
     #[arg(long, value_name = "COUNT")]
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -85,6 +93,12 @@ pub struct Clients {
 
 impl Clients {
     pub(super) fn resize(self, scenario: &mut Scenario) {
+        scenario.leases = self.leases;
+        scenario.drift_percent = self.drift;
+        // A lease needs an earlier read, and then saves the second read its round.
+        if self.leases && self.scenario == Some(Name::Reads) {
+            scenario.scripts = vec!["rwr".to_owned()];
+        }
         if let Some(mut scripts) = self.clients {
             if scripts == ["none"] {
                 scripts.clear();

@@ -34,6 +34,9 @@ const NOTATION_OF_SERVICES: [&str; 3] = [
     "the timers Silence and LateSilence fire if a follower has not heard from its leader",
 ];
 
+const NOTATION_OF_LEASES: &str =
+    "the timers Lease and Promise are called LateLease and LatePromise after the last election";
+
 /// What differs between the families of Raft and Multi-Paxos.
 pub trait LogModel: LogSize {
     /// The log by itself.
@@ -46,7 +49,7 @@ pub trait LogModel: LogSize {
     /// Explains the abbreviations in a counterexample.
     const NOTATION: &'static str;
     const EXAMPLES: Examples;
-    /// A scenario that has every assertion of the log.
+    /// A scenario that has every assertion of the log, apart from those of leases.
     const FULLEST: Name;
     const MUTANTS: Mutants<Self>;
 
@@ -105,7 +108,7 @@ where
         if let Some(drawn) = size.drawn {
             draw::<M>(size.walk, drawn).map_err(|error| error.to_string())?;
         } else if let Some((_, scenario)) = size.scenario() {
-            let validity = scenario.validate(M::Service::CHANGES_MEMBERS);
+            let validity = scenario.validate::<M::Service>();
             validity.map_err(|error| error.to_string())?;
             if parameters.sampled_sync().is_some_and(|it| !it.is_zero()) {
                 return Err("a scenario's syncs take no time: omit --sync-ms".to_owned());
@@ -157,7 +160,9 @@ where
     }
 
     fn describe(parameters: &Parameters<M>, purpose: Purpose, label: &mut Label) {
-        let assertions = M::Service::assertions(&Scenario::named(M::FULLEST));
+        let mut fullest = Scenario::named(M::FULLEST);
+        fullest.leases = M::Service::HAS_LEASES;
+        let assertions = M::Service::assertions(&fullest);
         parameters.describe(label, M::NOTATION, assertions);
         let size = parameters.size();
         let bounds = size.log.bounds();
@@ -170,6 +175,9 @@ where
             label.parameters = json!(scenario);
             label.parameters["scenario"] = json!(name);
             label.notation.extend(NOTATION_OF_SERVICES);
+            if scenario.leases {
+                label.notation.push(NOTATION_OF_LEASES);
+            }
             label.assumptions = scenarios::assumptions(&scenario, bounds.round);
             label.hint = (!scenario.live).then_some("--live checks liveness");
             label.remedy = Some("it needs a client");
@@ -203,12 +211,12 @@ where
         ];
         let command = family::offered_flags::<WithClients<M>>(purpose, command, &common);
         command.mut_args(|flag| {
-            let changes_members = ["next_voters", "then_voters"].contains(&flag.get_id().as_str());
-            if changes_members && !M::Service::CHANGES_MEMBERS {
-                flag.hide(true)
-            } else {
-                flag
-            }
+            let is_supported = match flag.get_id().as_str() {
+                "next_voters" | "then_voters" => M::Service::CHANGES_MEMBERS,
+                "leases" | "drift" => M::Service::HAS_LEASES,
+                _ => true,
+            };
+            if is_supported { flag } else { flag.hide(true) }
         })
     }
 
@@ -323,11 +331,7 @@ fn service<M: LogModel>(parameters: &Parameters<M>, code: ServiceCodeOf<M>) -> B
 }
 
 fn draw<M: LogModel>(seed: Option<u64>, drawn: Drawn) -> Result<Scenario, service::ScenarioError> {
-    service::draw(
-        seed.unwrap_or(0),
-        drawn.servers,
-        M::Service::CHANGES_MEMBERS,
-    )
+    service::draw::<M::Service>(seed.unwrap_or(0), drawn.servers)
 }
 
 /// Without a `seed`, the label describes the walks of all seeds.

@@ -76,6 +76,14 @@ pub fn all<L: Log>() -> Vec<Feature<L>> {
             .shown_by("a second change begins", begins_a_second_change),
         ]);
     }
+    if L::HAS_LEASES {
+        let leases = Feature::<L>::new("leases", |it| {
+            it.has_followers = true;
+            it.reads = true;
+            it.has_leases = true;
+        });
+        all.push(leases.shown_by("a lease answers a read", answers_by_lease));
+    }
     all
 }
 
@@ -85,6 +93,7 @@ pub struct Needs {
     has_followers: bool,
     has_election: bool,
     reads: bool,
+    has_leases: bool,
     has_copies: bool,
     opens_session: bool,
     has_batches: bool,
@@ -179,6 +188,7 @@ pub fn least<S: LogSize>(needs: &Needs) -> Option<Least<WithClients<S>>> {
     }
     clients.owners = needs.has_election.then(|| vec![1, 2]);
     clients.copies = needs.has_copies.then_some(2);
+    clients.leases = needs.has_leases;
     clients.batches = needs.has_batches;
     clients.compacting = needs.compacts.then(|| vec![1]);
     clients.transfer_to = needs.has_transfer.then_some(2);
@@ -189,7 +199,7 @@ pub fn least<S: LogSize>(needs: &Needs) -> Option<Least<WithClients<S>>> {
         size,
         seconds: if needs.adds_server { 0.4 } else { 0.1 },
         // A client's timed retry of a read comes only after stabilisation.
-        has_late_safety: needs.reads && needs.is_live,
+        has_late_safety: needs.reads && needs.is_live && !needs.has_leases,
     })
 }
 
@@ -208,6 +218,10 @@ fn is_elected<L: Log>(step: &Step<'_, L>) -> bool {
 fn answers_a_read<L: Log>(step: &Step<'_, L>) -> bool {
     let mut outputs = step.outputs().cloned().map(Into::into);
     outputs.any(|it: Output<_>| matches!(it, Output::Answered { .. }))
+}
+
+fn answers_by_lease<L: Log>(step: &Step<'_, L>) -> bool {
+    answers_a_read(step) && step.before == step.after
 }
 
 fn logs_a_copy<L: Log>(step: &Step<'_, L>) -> bool {

@@ -159,6 +159,21 @@ impl<S: LogSize> WithClients<S> {
         self
     }
 
+    pub fn reads(mut self, reads: u8) -> Self {
+        self.clients.reads = Some(reads);
+        self
+    }
+
+    pub fn transfer_to(mut self, server: u8) -> Self {
+        self.clients.transfer_to = Some(server);
+        self
+    }
+
+    pub fn leases(mut self) -> Self {
+        self.clients.leases = true;
+        self
+    }
+
     pub fn live(mut self) -> Self {
         self.clients.live = true;
         self

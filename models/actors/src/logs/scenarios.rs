@@ -23,7 +23,10 @@ pub fn bounds(name: Name, scenario: &Scenario) -> String {
     }
     let leaders = scenario.owners.iter().join(", then server ");
     parts.push(format!("only server {leaders} may lead during faults"));
-    if usize::from(scenario.reads) != scenario.scripts.concat().matches('r').count().max(1) {
+    if scenario.leases {
+        let rounds = counted(scenario.reads, "round");
+        parts.push(format!("a leader reads by leases, and begins {rounds}"));
+    } else if usize::from(scenario.reads) != scenario.scripts.concat().matches('r').count().max(1) {
         parts.push(format!(
             "a leader accepts {}",
             counted(scenario.reads, "read")
@@ -126,6 +129,9 @@ pub fn assumptions(scenario: &Scenario, term: &str) -> Vec<String> {
         counted(scenario.reads, "read"),
         scenario.copies,
     ));
+    if scenario.leases {
+        lines.push("a leader also accepts each read that its lease answers".to_owned());
+    }
     if !scenario.compacting.is_empty() {
         lines.push(format!(
             "a server takes a snapshot only of a changed machine, and in the {term} of its last \

@@ -8,7 +8,7 @@ use quorate_actors::family::instances::{
 use quorate_actors::family::pairs::pairs;
 use quorate_actors::faults::LostWrites;
 use quorate_actors::logs::instances::{self as shared, LogInstance, alone};
-use quorate_actors::logs::{features, scenario};
+use quorate_actors::logs::{WithClients, features, scenario};
 use quorate_actors::service::Name::{Eviction, Membership, Reads, Snapshots};
 use quorate_actors::service::{self, Versioned};
 use quorate_checker::instances::{Method, Sentence, Tier};
@@ -22,6 +22,7 @@ pub static ALL: LazyLock<Instances> = LazyLock::new(|| {
         vec![default_size().taking(20.0)],
         summary(),
         with_clients(),
+        with_leases(),
         as_in_the_paper(),
         as_deployed(),
         pairs(
@@ -44,6 +45,7 @@ pub static ALL: LazyLock<Instances> = LazyLock::new(|| {
         ),
         in_tier(Tier::Deep, shared::deep_scenarios()),
         in_tier(Tier::Deep, deep_membership()),
+        in_tier(Tier::Deep, deep_leases()),
     ])
 });
 
@@ -204,6 +206,90 @@ fn with_clients() -> Instances {
             ),
         ],
     ])
+}
+
+/// A client reads, writes and reads again, while server 2 may succeed server 1.
+fn leases() -> WithClients<Size> {
+    scenario(Reads).leases()
+}
+
+fn with_leases() -> Instances {
+    let one_leader = || leases().owners(&[1]);
+    let safe = Sentence::holds(
+        "With leases, replies are linearizable despite any delays and pauses, if \
+         clocks drift by at most 5%.",
+    );
+    let live = Sentence::holds("With leases, it replaces a leader that is down.");
+    let mut instances = safe.further().shown_by([
+        search(
+            "leases",
+            "a leader gets a read after its lease, and after its successor's write",
+            leases(),
+        )
+        .taking(3.5),
+        search(
+            "lease-and-transfer",
+            "the target of a transfer is elected during the promises",
+            one_leader().transfer_to(2),
+        )
+        .taking(1.4),
+        search(
+            "two-leases",
+            "reads overlap, and a second lease follows the first",
+            leases()
+                .servers(2)
+                .owners(&[1, 1])
+                .clients(&["rr"])
+                .reads(3),
+        )
+        .taking(0.5),
+        search(
+            "lease-among-five",
+            "a lease needs the promises of more than one follower",
+            one_leader().servers(5).clients(&["r"]),
+        )
+        .taking(0.1),
+        search(
+            "lease-and-snapshot",
+            "a follower promises while it receives a snapshot",
+            scenario(Snapshots)
+                .leases()
+                .clients(&["w"])
+                .owners(&[1])
+                .early_timers(),
+        )
+        .taking(0.3),
+    ]);
+    instances.push(
+        search(
+            "live-leases",
+            "the followers' promises end, and one of them is elected",
+            one_leader().clients(&["none"]).live(),
+        )
+        .taking(0.1)
+        .showing(live.further()),
+    );
+    instances
+}
+
+fn deep_leases() -> Instances {
+    vec![
+        search(
+            "leases-with-lost-writes",
+            "a follower promises, and then loses its writes",
+            leases().lost_writes(LostWrites::Lazy),
+        ),
+        search(
+            "leases-with-transfer-and-election",
+            "a transfer races with an election that waits for the promises",
+            leases().transfer_to(3),
+        ),
+        search(
+            "live-read-by-lease",
+            "a read is answered after a leader with a lease has crashed",
+            leases().owners(&[1]).clients(&["r"]).live(),
+        ),
+    ]
 }
 
 fn as_in_the_paper() -> Instances {

@@ -1,7 +1,7 @@
 //! Shows a server's role, vote and log in the Explorer. Names follow Figure 2 of the Raft paper.
 
 use quorate::protocol::ProcessId;
-use quorate::raft::{Durable, Role, State, StateMachine};
+use quorate::raft::{Durable, Lease, Role, State, StateMachine};
 use quorate_checker::shown::{Fact, Log, LogEntry, Mark, Value};
 use quorate_checker::words::words;
 use stateright::actor::Id;
@@ -44,6 +44,11 @@ pub fn facts<M: StateMachine>(me: ProcessId, state: &State<M>, durable: &Durable
              nextIndex (Figure 2).",
         ),
     ];
+    if let Some(lease) = lease(state) {
+        let meaning = "A leader answers reads at once while its lease runs and a quorum has echoed \
+                       its round. A follower's promise keeps it from voting (thesis §6.4.1).";
+        facts.push(Fact::new("lease", lease).meaning(meaning));
+    }
     if let Some(snapshot) = &state.snapshot {
         let meaning =
             "The snapshot replaces the entries up to this position, written term.index (§7).";
@@ -81,6 +86,17 @@ pub fn facts_on_disk<M: StateMachine>(durable: &Durable<M>) -> Vec<Fact> {
             .meaning("The term on disk, which the server recovers (Figure 2)."),
         Fact::new("log", log).meaning("The log on disk, which the server recovers (Figure 2)."),
     ]
+}
+
+fn lease<M: StateMachine>(state: &State<M>) -> Option<String> {
+    let Role::Leader(leader) = &state.role else {
+        return state.has_promised.then(|| "has promised".to_owned());
+    };
+    match leader.lease {
+        Lease::Absent => None,
+        Lease::Running { round } => Some(format!("runs since round {round}")),
+        Lease::Renounced => Some("renounced".to_owned()),
+    }
 }
 
 /// A server's display name. Servers are numbered from 1, as in all other output.

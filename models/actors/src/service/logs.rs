@@ -52,6 +52,8 @@ pub trait Log:
     const POSITION: &str = "index";
     /// Whether the log supports membership changes.
     const CHANGES_MEMBERS: bool;
+    /// Whether the log can serve reads from a lease.
+    const HAS_LEASES: bool;
     /// The largest factor by which failed elections stretch the timeouts.
     const BACK_OFF_MAX: u32;
 
@@ -106,6 +108,7 @@ impl<M: Machine> Log for Raft<M> {
     type History = raft_model::History;
 
     const CHANGES_MEMBERS: bool = true;
+    const HAS_LEASES: bool = true;
     const BACK_OFF_MAX: u32 = 4;
 
     fn of_server(id: ProcessId, scenario: &Scenario, rules: &'static Self::Rules) -> Self {
@@ -113,6 +116,7 @@ impl<M: Machine> Log for Raft<M> {
             .and_then(|it| it.with_voters(scenario.first_voters()))
             .expect("the scenario is valid")
             .with_lag_max(scenario.lag.into())
+            .with_leases(scenario.leases)
             .deployed(&scenario.settings.timeouts())
     }
 
@@ -124,7 +128,9 @@ impl<M: Machine> Log for Raft<M> {
 
     fn assertions(scenario: &Scenario) -> Assertions<Self> {
         let (voters, limits) = (scenario.first_voters(), scenario.limits(FIRST_LEADER));
-        let all = raft_model::assertions(voters, scenario.settings.raft_extensions(), limits);
+        let mut extensions = scenario.settings.raft_extensions();
+        extensions.leases = scenario.leases;
+        let all = raft_model::assertions(voters, extensions, limits);
         if scenario.changes_members() {
             membership::add_assertions(all, voters).assert(
                 membership::MINIMUM_RESTARTS,
@@ -151,6 +157,7 @@ impl<M: Machine> Log for Raft<M> {
         let leader = match &state.role {
             raft::Role::Leader(leader) => Some(Leader {
                 inherited: leader.first - 1,
+                has_lease: matches!(leader.lease, raft::Lease::Running { .. }),
                 progress: &leader.progress,
                 reads_begun: leader.round,
                 pending_reads: &leader.reads,
@@ -222,6 +229,7 @@ impl<M: Machine> Log for MultiPaxos<M> {
     const ROUND: &str = "ballot";
     const POSITION: &str = "slot";
     const CHANGES_MEMBERS: bool = false;
+    const HAS_LEASES: bool = false;
     const BACK_OFF_MAX: u32 = 16;
 
     fn of_server(id: ProcessId, scenario: &Scenario, rules: &'static Self::Rules) -> Self {
@@ -259,6 +267,7 @@ impl<M: Machine> Log for MultiPaxos<M> {
         let leader = match &state.role {
             multi_paxos::Role::Leader(leader) => Some(Leader {
                 inherited: leader.recovered,
+                has_lease: false,
                 progress: &leader.progress,
                 reads_begun: leader.round,
                 pending_reads: &leader.reads,

@@ -113,7 +113,7 @@ fn promotes_informed_learners<M: StateMachine>(step: &Step<'_, M>, first: Proces
 
 /// Even a learner, or a server whose removal is not committed, may have the only log that can win.
 fn campaigns_as_a_member<M: StateMachine>(step: &Step<'_, M>, first: ProcessSet) -> bool {
-    if !matches!(step.input, Input::Timeout(Timer::Election)) {
+    if !matches!(step.input, Input::Timeout(Timer::Election)) || step.before.has_promised {
         return true;
     }
     let members = step.before.members(first);

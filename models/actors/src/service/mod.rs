@@ -38,6 +38,7 @@ use stateright::actor::{Actor, ActorModel, LossyNetwork, Network};
 mod audit;
 mod batcher;
 mod client;
+mod clocks;
 mod elections;
 mod history;
 mod liveness;
@@ -107,6 +108,7 @@ pub(crate) fn check<L: LogInvariants>(
     let (check, prefix) = with_invariants(scenario, workload, code)?;
     let check = situations::add_witnesses(check, scenario, prefix);
     let check = add_bounds(add_disks(check.partial_synchrony(), scenario), scenario);
+    let check = clocks::add_assumptions(check, scenario, code.rules);
     Ok(liveness::add_goals(check, scenario))
 }
 
@@ -116,7 +118,7 @@ fn with_invariants<L: LogInvariants, H: Record<L>>(
     workload: &Workload<L::Machine>,
     code: &Code<L, L::Rules>,
 ) -> Result<(ModelCheck<Model<L, H>>, Index), ScenarioError> {
-    scenario.validate(L::CHANGES_MEMBERS)?;
+    scenario.validate::<L>()?;
     let prefix = Prefix::run(scenario, code.rules);
     let assertions = code.select(L::assertions(scenario));
     let servers = Server::all(scenario, code, &assertions, &prefix);

@@ -39,6 +39,11 @@ impl<L: Log> Prefix<L> {
     pub fn run(scenario: &Scenario, rules: &'static L::Rules) -> Self {
         let mut cluster = Cluster::new(L::of_server(FIRST_LEADER, scenario, rules), 0);
         let mut delivered = Vec::new();
+        for id in cluster.ids() {
+            if cluster.timers(id).contains(&Timer::Promise) {
+                cluster.expire(id, Timer::Promise);
+            }
+        }
         cluster.expire(FIRST_LEADER, Timer::Election);
         settle(&mut cluster, &mut delivered);
 

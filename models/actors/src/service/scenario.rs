@@ -10,6 +10,7 @@ use serde::Serialize;
 use stateright::actor::Id;
 use thiserror::Error;
 
+use super::logs::Log;
 use super::machine::Machine;
 use super::view::View;
 use super::walks::conditions::Conditions;
@@ -57,8 +58,15 @@ pub struct Scenario {
     /// For each term or ballot, the only server that may time out for it. The first is server 1.
     /// This excludes split votes, except against the target of a transfer.
     pub owners: Vec<u8>,
-    /// How many read requests a leader accepts in its term, including duplicates.
+    /// How many read requests a leader accepts in its term, including duplicates. Those that a lease
+    /// answers do not count.
     pub reads: u8,
+    /// Whether leaders serve reads from leases (Raft only).
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub leases: bool,
+    /// How far clocks drift, in percent. If this is `None`, they drift as far as leases allow.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub drift_percent: Option<u8>,
     /// How often a command may be in a log.
     pub copies: u8,
     /// The servers that take snapshots and compact their logs.
@@ -166,6 +174,10 @@ pub enum ScenarioError {
     NoFirstChange,
     #[error("the second change must differ from the first, and cannot add a removed server again")]
     SecondChange,
+    #[error("Multi-Paxos has no leases: only Raft has them")]
+    NoLeases,
+    #[error("`drift` needs leases, and must be less than 100 percent")]
+    Drift,
 }
 
 pub fn server_id(number: u8) -> ProcessId {
@@ -188,6 +200,8 @@ impl Scenario {
             scripts: vec!["w".to_owned()],
             owners: vec![1, 2],
             reads: 1,
+            leases: false,
+            drift_percent: None,
             copies: 1,
             compacting: Vec::new(),
             tail: 0,
@@ -255,12 +269,18 @@ impl Scenario {
         self.all_servers() > 3 && self.walk.is_none()
     }
 
-    pub(crate) fn validate(&self, can_change_members: bool) -> Result<(), ScenarioError> {
+    pub(crate) fn validate<L: Log>(&self) -> Result<(), ScenarioError> {
         if !(1..=9).contains(&self.servers) {
             return Err(ScenarioError::Servers(self.servers));
         }
-        if self.changes_members() && !can_change_members {
+        if self.changes_members() && !L::CHANGES_MEMBERS {
             return Err(ScenarioError::FixedMembers);
+        }
+        if self.leases && !L::HAS_LEASES {
+            return Err(ScenarioError::NoLeases);
+        }
+        if (self.drift_percent).is_some_and(|it| !self.leases || it >= 100) {
+            return Err(ScenarioError::Drift);
         }
         if (self.lag > 0 || self.invalid_changes) && !self.changes_members() {
             return Err(ScenarioError::NoChange);

@@ -6,7 +6,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
 use derive_where::derive_where;
-use quorate::protocol::ProcessId;
+use quorate::protocol::{EffectList, Input, ProcessId};
 use quorate::raft::OrMembership;
 use quorate::replicated_log::{self, Proposal, Refusal, Term};
 use quorate_actors::adapter::{self, Code, MessageOf, Node};
@@ -31,6 +31,8 @@ pub struct Server<L: Log> {
     id: ProcessId,
     #[derive_where(skip)]
     node: Node<L>,
+    #[derive_where(skip)]
+    protocol: L,
     start: Start<L>,
     scenario: Scenario,
     last_term: Term,
@@ -91,6 +93,7 @@ impl<L: Log> Server<L> {
             servers.push(Self {
                 id,
                 node: code.planted(nodes).swap_remove(id.index()),
+                protocol,
                 start: start.clone(),
                 scenario: scenario.clone(),
                 last_term: scenario.terms(L::next_term).last,
@@ -226,9 +229,7 @@ impl<L: Log> Server<L> {
                     msg: adapter::Message::Request(request),
                 }
             }
-            Timeout(id, Timer::Election) => Timeout(id, replicated_log::Timer::Election),
-            Timeout(id, Timer::Heartbeat) => Timeout(id, replicated_log::Timer::Heartbeat),
-            Timeout(id, _) => Timeout(id, replicated_log::Timer::Silence),
+            Timeout(id, timer) => Timeout(id, timer.of_log()?),
             SelectRandom { actor, key, random } => SelectRandom { actor, key, random },
             _ => return None,
         })
@@ -245,6 +246,7 @@ impl<L: Log> Server<L> {
             Request::Read(_) => {
                 let reads = server.leader.map_or(0, |leader| leader.reads_begun);
                 reads < self.scenario.reads.into()
+                    || self.scenario.leases && self.changes_nothing(state, request)
             }
             Request::Propose(proposals) => proposals.iter().all(|proposal| match proposal {
                 Proposal::OpenSession { ticket, .. } => server.copies(*ticket) == 0,
@@ -262,6 +264,14 @@ impl<L: Log> Server<L> {
             Request::Compact => server.taken.is_some(),
             Request::Transfer(_) => server.term == FIRST_TERM,
         }
+    }
+
+    /// A read that a lease answers needs no bound, because it leads to no new state.
+    fn changes_nothing(&self, state: &L::State, request: &Request<L::Machine>) -> bool {
+        let mut next = state.clone();
+        let input = Input::Submit(request.clone());
+        (self.protocol).step(self.id, &mut next, input, &mut EffectList::new());
+        next == *state
     }
 
     /// Passes an action to the node, unless the server is absent or has panicked.
@@ -351,13 +361,7 @@ impl<L: Log> Server<L> {
                     );
                 }
                 Command::SetTimer(timer, range) => self.set_timer(state, timer, range, out),
-                Command::CancelTimer(replicated_log::Timer::Election) => {
-                    out.cancel_timer(Timer::Election);
-                }
-                Command::CancelTimer(replicated_log::Timer::Heartbeat) => {
-                    out.cancel_timer(Timer::Heartbeat);
-                }
-                Command::CancelTimer(replicated_log::Timer::Silence) => cancel_silence(out),
+                Command::CancelTimer(timer) => cancel(Timer::new(timer), out),
                 Command::Save(disk) => out.save(Storage::Server(disk)),
                 Command::ChooseRandom(key, options) => out.choose_random(key, options),
                 Command::Send(..) => unreachable!("a node sends no requests"),
@@ -379,8 +383,7 @@ impl<L: Log> Server<L> {
         }
     }
 
-    /// A follower's minimum timeout has two names here, because a scenario postpones it unless an
-    /// election may need it.
+    /// Some timers have two names here, because they matter only if an election may follow.
     fn set_timer(
         &self,
         state: &L::State,
@@ -388,23 +391,28 @@ impl<L: Log> Server<L> {
         range: Range<Duration>,
         out: &mut Out<Self>,
     ) {
-        match timer {
-            replicated_log::Timer::Election => out.set_timer(Timer::Election, range),
-            replicated_log::Timer::Heartbeat => out.set_timer(Timer::Heartbeat, range),
-            replicated_log::Timer::Silence => {
-                cancel_silence(out);
-                let term = L::view(self.id, state).term;
-                if term < self.last_term || self.scenario.walk.is_some() {
-                    out.set_timer(Timer::Silence, range);
-                } else {
-                    out.set_timer(Timer::LateSilence, range);
-                }
-            }
+        let timer = Timer::new(timer);
+        let Some(late) = timer.late() else {
+            return out.set_timer(timer, range);
+        };
+        cancel(timer, out);
+        let server = L::view(self.id, state);
+        // A server in the last term may still have to vote, unless it has an entry of that term.
+        let term = match timer {
+            Timer::Promise => server.last_entry_term(),
+            _ => server.term,
+        };
+        if term < self.last_term || self.scenario.walk.is_some() {
+            out.set_timer(timer, range);
+        } else {
+            out.set_timer(late, range);
         }
     }
 }
 
-fn cancel_silence<L: Log>(out: &mut Out<Server<L>>) {
-    out.cancel_timer(Timer::Silence);
-    out.cancel_timer(Timer::LateSilence);
+fn cancel<L: Log>(timer: Timer, out: &mut Out<Server<L>>) {
+    out.cancel_timer(timer);
+    if let Some(late) = timer.late() {
+        out.cancel_timer(late);
+    }
 }

@@ -2,7 +2,7 @@
 //! Each witness is demanded whenever the scenario has what that situation needs.
 
 use itertools::Itertools;
-use quorate::replicated_log::{Entry, Index, Ticket};
+use quorate::replicated_log::{Entry, Index, Term, Ticket};
 use quorate_checker::ModelCheck;
 
 use super::Model;
@@ -24,6 +24,7 @@ pub fn add_witnesses<L: Log>(mut check: Check<L>, scenario: &Scenario, prefix: I
         });
     }
     check = reads(check, scenario);
+    check = leases(check, scenario);
     check = retries(check, scenario);
     check = eviction(check, scenario);
     check = snapshots(check, scenario, prefix);
@@ -93,6 +94,34 @@ fn reads_while_recovering<M: Machine>(server: &View<'_, M>) -> bool {
     server.leader.is_some_and(|leader| {
         !leader.pending_reads.is_empty() && leader.inherited >= server.commit + 2
     })
+}
+
+fn leases<L: Log>(check: Check<L>, scenario: &Scenario) -> Check<L> {
+    let reads_first = scenario.scripts.iter().any(|it| it.starts_with("rw"));
+    if !scenario.leases || !scenario.has_rivals() || !reads_first {
+        return check;
+    }
+    let lease = |state: &State<L>| {
+        let server = state.server()?;
+        let leader = server.leader?;
+        Some(Lessee {
+            term: server.term,
+            has_lease: leader.has_lease && leader.pending_reads.is_empty(),
+        })
+    };
+    check.witness("a leader with a lease pauses until it is deposed", |it| {
+        it.some_pair(lease, |one, other| match (one, other) {
+            (Some(old), Some(new)) => old.has_lease && old.term < new.term,
+            _ => false,
+        })
+    })
+}
+
+#[derive(Debug, Hash, PartialEq)]
+struct Lessee {
+    term: Term,
+    /// Whether the leader's timer runs, and a quorum has echoed its round.
+    has_lease: bool,
 }
 
 fn retries<L: Log>(check: Check<L>, scenario: &Scenario) -> Check<L> {

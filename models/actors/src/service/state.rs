@@ -4,7 +4,7 @@ use std::fmt::{self, Debug};
 
 use derive_where::derive_where;
 use quorate::protocol::ProcessId;
-use quorate::replicated_log::{Origin, Ticket};
+use quorate::replicated_log::{self, Origin, Ticket};
 use quorate_actors::assertions::Observation;
 use quorate_checker::shown::{Fact, Value};
 use quorate_checker::words::words;
@@ -102,6 +102,14 @@ pub enum Timer {
     Silence,
     /// The same in the scenario's last term, where no election can follow before stabilisation.
     LateSilence,
+    /// A leader's lease ends.
+    Lease,
+    /// The same in the scenario's last term, where the time of its end does not matter.
+    LateLease,
+    /// A follower's promise to grant no vote ends.
+    Promise,
+    /// The same after the scenario's last election.
+    LatePromise,
     /// An absent server restarts.
     Return,
     /// A client begins its next operation.
@@ -116,6 +124,42 @@ pub enum Timer {
     Transfer,
     /// A leader of a walk begins the membership change.
     Reconfigure,
+}
+
+impl Timer {
+    /// The name of a log's timer in this model.
+    pub(super) fn new(timer: replicated_log::Timer) -> Self {
+        match timer {
+            replicated_log::Timer::Election => Self::Election,
+            replicated_log::Timer::Heartbeat => Self::Heartbeat,
+            replicated_log::Timer::Silence => Self::Silence,
+            replicated_log::Timer::Lease => Self::Lease,
+            replicated_log::Timer::Promise => Self::Promise,
+            _ => unreachable!("the model lacks the timer {timer:?}"),
+        }
+    }
+
+    /// The timer's name once no election can follow before stabilisation, if it has another then.
+    pub(super) fn late(self) -> Option<Self> {
+        match self {
+            Self::Silence => Some(Self::LateSilence),
+            Self::Lease => Some(Self::LateLease),
+            Self::Promise => Some(Self::LatePromise),
+            _ => None,
+        }
+    }
+
+    /// The log's timer that this one stands for, if any.
+    pub(super) fn of_log(&self) -> Option<replicated_log::Timer> {
+        match self {
+            Self::Election => Some(replicated_log::Timer::Election),
+            Self::Heartbeat => Some(replicated_log::Timer::Heartbeat),
+            Self::Silence | Self::LateSilence => Some(replicated_log::Timer::Silence),
+            Self::Lease | Self::LateLease => Some(replicated_log::Timer::Lease),
+            Self::Promise | Self::LatePromise => Some(replicated_log::Timer::Promise),
+            _ => None,
+        }
+    }
 }
 
 impl<L: Log> State<L> {

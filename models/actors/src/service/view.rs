@@ -35,6 +35,8 @@ pub struct View<'a, M: Machine> {
 pub struct Leader<'a, M: Machine> {
     /// The index of the last entry that comes from an earlier leader.
     pub inherited: Index,
+    /// Whether the timer of a lease is running.
+    pub has_lease: bool,
     pub progress: &'a PerProcess<Progress<Replicated<M>>>,
     pub reads_begun: u64,
     pub pending_reads: &'a VecDeque<PendingReads<Replicated<M>>>,
@@ -53,6 +55,13 @@ impl<M: Machine> View<'_, M> {
     /// The index at which the snapshot ends.
     pub(crate) fn compacted(&self) -> Index {
         self.snapshot.map_or(0, |snapshot| snapshot.last.index)
+    }
+
+    pub(crate) fn last_entry_term(&self) -> Term {
+        match self.entries.last() {
+            Some((position, _)) => position.term,
+            None => self.snapshot.map_or(0, |snapshot| snapshot.last.term),
+        }
     }
 
     pub(crate) fn chunks(&self) -> &[Chunk<Replicated<M>>] {

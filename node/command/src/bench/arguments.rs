@@ -52,7 +52,7 @@ pub(crate) struct Arguments {
     /// Measure how long Raft or Multi-Paxos is down when its leader changes.
     ///
     /// Runs 15 transfers, 15 graceful stops and 15 kills.
-    #[arg(long, conflicts_with_all = ["kinds", "cut", "reads", "replication", "quorums", "objects", "history",
+    #[arg(long, conflicts_with_all = ["kinds", "cut", "replication", "quorums", "objects", "history",
         "metrics", "value_bytes", "connections", "seconds", "plot"])]
     pub(super) failover: bool,
     /// Measure the effect of large Raft snapshots on clients.
@@ -388,7 +388,7 @@ impl Arguments {
         let mut cluster = Cluster::local("bench", protocol, nodes, port, metrics)?;
         // The cluster's data is thrown away, so a false suspicion does no harm.
         cluster.commit.assume_synchronous = true;
-        cluster.objects = self.objects_for(protocol).settings(protocol)?;
+        self.objects_for(protocol).apply_to(&mut cluster)?;
         cluster.tls = self.tls.then(TlsSettings::default);
         cluster.check()?;
         Ok(cluster)
@@ -399,7 +399,7 @@ impl Arguments {
         let keeps = |its| its == protocol || !self.protocols().contains(&its);
         let given = &self.objects;
         ObjectArguments {
-            reads: given.reads.filter(|_| keeps(Protocol::PrimaryBackup)),
+            reads: given.reads.filter(|it| keeps(it.protocol(protocol))),
             replication: given.replication.filter(|_| keeps(Protocol::PrimaryBackup)),
             quorums: given.quorums.filter(|_| keeps(Protocol::Quorum)),
             objects: given.objects.filter(|_| keeps(Protocol::Crdt)),

@@ -23,9 +23,13 @@ use crate::config;
 const FIRST: ProcessId = ProcessId(0);
 
 /// The message delays of the operation with this name. `None` for a mix and for replicated objects.
-pub(super) fn count(protocol: config::Protocol, nodes: usize, work: &str) -> Option<usize> {
-    match protocol {
-        config::Protocol::Raft => of_log(Raft::new(nodes, Limits::default()).ok()?, work),
+pub(super) fn count(cluster: &config::Cluster, work: &str) -> Option<usize> {
+    let nodes = cluster.voters().len();
+    match cluster.protocol {
+        config::Protocol::Raft => {
+            let raft = Raft::new(nodes, Limits::default()).ok()?;
+            of_log(raft.with_leases(cluster.has_leases()), work)
+        }
         config::Protocol::MultiPaxos => {
             of_log(MultiPaxos::new(nodes, Limits::default()).ok()?, work)
         }
@@ -67,9 +71,17 @@ where
     P::Output: Into<raft::Output<Register>>,
 {
     let mut cluster = Cluster::without_disks(protocol, 0);
+    for node in cluster.ids() {
+        if cluster.timers(node).contains(&raft::Timer::Promise) {
+            cluster.expire(node, raft::Timer::Promise);
+        }
+    }
     if cluster.timers(FIRST).contains(&raft::Timer::Election) {
         cluster.expire(FIRST, raft::Timer::Election);
     }
+    // An earlier read begins the lease, if the protocol has one.
+    cluster.settle();
+    cluster.submit(FIRST, raft::Request::Read(vec![(0, ())]));
     let (origin, command) = (None, 1);
     let request = match work {
         "put" => raft::Request::Propose(vec![Proposal::Command { origin, command }]),

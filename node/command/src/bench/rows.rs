@@ -22,6 +22,8 @@ pub(super) struct Row {
     #[serde(flatten)]
     pub(super) median: Measured,
     pub(super) protocol: Protocol,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) has_leases: bool,
     pub(super) nodes: usize,
     /// The one-way delay between the nodes.
     #[serde(rename = "delay_milliseconds", serialize_with = "as_milliseconds")]
@@ -141,9 +143,10 @@ impl Row {
             label: target.label(),
             nodes,
             delay: target.delay,
-            message_delays: message_delays::count(protocol, nodes, &median.work),
+            message_delays: message_delays::count(&target.cluster, &median.work),
             median,
             protocol,
+            has_leases: target.cluster.has_leases(),
             ranges,
             series,
             longest_milliseconds: (rounds.iter().map(|it| it.longest_milliseconds))

@@ -160,7 +160,7 @@ fn operations(arguments: &Arguments, rows: &[Row]) -> Vec<String> {
     let mut sentences = Vec::new();
     for row in rows {
         for work in row.median.work.split('+') {
-            let meaning = meaning(row.protocol, work, arguments.skew.is_some());
+            let meaning = meaning(row, work, arguments.skew.is_some());
             let sentence = format!("{} {work}: {meaning}.", row.title);
             if !sentences.contains(&sentence) {
                 sentences.push(sentence);
@@ -170,9 +170,12 @@ fn operations(arguments: &Arguments, rows: &[Row]) -> Vec<String> {
     sentences
 }
 
-fn meaning(protocol: Protocol, work: &str, is_skewed: bool) -> &'static str {
-    match (protocol, work) {
+fn meaning(row: &Row, work: &str, is_skewed: bool) -> &'static str {
+    match (row.protocol, work) {
         (_, "put") => "one log entry that overwrites a key, synced by a majority",
+        (_, "get") if row.has_leases => {
+            "a read from the leader's lease, which is linearizable if clocks are accurate"
+        }
         (_, "get") => "a linearizable read, for which a majority confirms the leader",
         (Protocol::Paxos, "write") => "one decree that chooses the value of a new register",
         (Protocol::Paxos, _) => "a read of a chosen value, from one node's memory",

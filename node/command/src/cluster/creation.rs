@@ -128,7 +128,7 @@ fn describe(
         cluster.inherit(earlier);
     }
     cluster.commit.assume_synchronous = arguments.assume_synchronous;
-    cluster.objects = arguments.objects.settings(cluster.protocol)?;
+    arguments.objects.apply_to(&mut cluster)?;
     cluster.room_bytes = arguments.room_bytes.unwrap_or(cluster.room_bytes);
     if arguments.tls {
         cluster.tls.get_or_insert_with(TlsSettings::default);
@@ -168,6 +168,7 @@ fn fill(
         created.with_context(|| format!("cannot create {}", directory.display()))?;
         let mut store = store::create(&cluster, handshake, node, &directory)?;
         store.keep_settings(&cluster.fixed_settings())?;
+        store.keep_leases(node, cluster.has_leases())?;
         if let Some(backup) = backup {
             let restored = match cluster.protocol {
                 Protocol::MultiPaxos => backup.restore_multi_paxos(&mut store, node),

@@ -252,7 +252,7 @@ fn existing(arguments: &Arguments, file: &Path) -> Result<Cluster> {
             arguments.assume_synchronous && !cluster.commit.assume_synchronous,
         ),
     ];
-    let objects = arguments.objects.differences(&cluster.objects);
+    let objects = arguments.objects.differences(&cluster);
     let mut flags = flags.into_iter().chain(objects);
     if let Some((flag, _)) = flags.find(|(_, differs)| *differs) {
         bail!(

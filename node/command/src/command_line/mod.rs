@@ -358,7 +358,11 @@ fn hide_unless_of_keys(flag: Arg) -> Arg {
             .hide_possible_values(true)
             .long_help(None)
             .help("raft or multi-paxos [default: as in --config or the store, else raft]"),
-        "assume_synchronous" | "reads" | "replication" | "quorums" | "objects" => flag.hide(true),
+        "reads" => flag
+            .hide_possible_values(true)
+            .long_help(None)
+            .help("round, or lease for raft [default: as in --config or the store, else round]"),
+        "assume_synchronous" | "replication" | "quorums" | "objects" => flag.hide(true),
         _ => flag,
     }
 }

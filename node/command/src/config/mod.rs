@@ -219,6 +219,28 @@ pub(crate) struct RaftSettings {
     /// After so many bytes of commands, and at most half as many more, a snapshot takes the log's place. A short command counts as
     /// the size of its entry in memory.
     pub(crate) snapshot_bytes: u64,
+    /// How a leader confirms a read. The default is not written, so that older releases can read
+    /// the file.
+    #[serde(
+        deserialize_with = "in_any_case",
+        skip_serializing_if = "LeaderReads::is_round"
+    )]
+    pub(crate) reads: LeaderReads,
+}
+
+/// How a Raft leader makes sure that a read is current.
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum LeaderReads {
+    #[default]
+    Round,
+    Lease,
+}
+
+impl LeaderReads {
+    fn is_round(&self) -> bool {
+        *self == Self::Round
+    }
 }
 
 impl Default for RaftSettings {
@@ -227,6 +249,7 @@ impl Default for RaftSettings {
             heartbeat_milliseconds: 50,
             election_milliseconds: 300,
             snapshot_bytes: 64 << 20,
+            reads: LeaderReads::default(),
         }
     }
 }
@@ -344,12 +367,54 @@ impl Default for ObjectSettings {
     }
 }
 
-/// The replicated objects of a new cluster, on the command line.
+/// The values of `--reads`.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
+pub(crate) enum ReadsFlag {
+    /// Raft: a majority confirms the leader for each read.
+    Round,
+    /// Raft: the leader answers at once; stale if clocks drift by over 5%.
+    Lease,
+    /// Primary-backup: only the primary serves reads.
+    Primary,
+    /// Primary-backup: the node that the client contacts serves them.
+    Any,
+}
+
+impl ReadsFlag {
+    /// The protocol that this value applies to, if `chosen` is not one.
+    pub(crate) fn protocol(self, chosen: Protocol) -> Protocol {
+        match self {
+            Self::Round if chosen.has_keys() => chosen,
+            Self::Round | Self::Lease => Protocol::Raft,
+            Self::Primary | Self::Any => Protocol::PrimaryBackup,
+        }
+    }
+
+    fn apply_to(self, cluster: &mut Cluster) {
+        match self {
+            Self::Round => cluster.raft.reads = LeaderReads::Round,
+            Self::Lease => cluster.raft.reads = LeaderReads::Lease,
+            Self::Primary => cluster.objects.reads = Reads::Primary,
+            Self::Any => cluster.objects.reads = Reads::Any,
+        }
+    }
+
+    fn is_setting_of(self, cluster: &Cluster) -> bool {
+        match self {
+            Self::Round => cluster.raft.reads == LeaderReads::Round,
+            Self::Lease => cluster.raft.reads == LeaderReads::Lease,
+            Self::Primary => cluster.objects.reads == Reads::Primary,
+            Self::Any => cluster.objects.reads == Reads::Any,
+        }
+    }
+}
+
+/// The flags of a new cluster that apply to only one protocol.
 #[derive(Args, Clone, Debug, Default)]
 pub(crate) struct ObjectArguments {
-    /// Primary-backup: which nodes serve reads [default: primary].
+    /// How reads are served [default: round, or primary].
     #[arg(long)]
-    pub(crate) reads: Option<Reads>,
+    pub(crate) reads: Option<ReadsFlag>,
     /// Primary-backup: when to acknowledge writes [default: synchronous].
     #[arg(long)]
     pub(crate) replication: Option<Replication>,
@@ -368,10 +433,17 @@ fn quorums(text: &str) -> Result<(u16, u16), String> {
 }
 
 impl ObjectArguments {
-    /// The settings of a new cluster of this protocol.
-    pub(crate) fn settings(&self, protocol: Protocol) -> Result<ObjectSettings> {
+    /// Changes the settings of a new cluster.
+    pub(crate) fn apply_to(&self, cluster: &mut Cluster) -> Result<()> {
+        let protocol = cluster.protocol;
+        if let Some(reads) = self.reads.filter(|it| it.protocol(protocol) != protocol) {
+            let its = reads.protocol(protocol);
+            bail!(
+                "--reads {} applies to {its}, not to {protocol}: omit it, or pass --protocol {its}",
+                name(reads)
+            );
+        }
         let flags = [
-            ("--reads", self.reads.is_some(), Protocol::PrimaryBackup),
             (
                 "--replication",
                 self.replication.is_some(),
@@ -390,23 +462,28 @@ impl ObjectArguments {
         let (read_quorum, write_quorum) = self
             .quorums
             .unwrap_or((default.read_quorum, default.write_quorum));
-        Ok(ObjectSettings {
-            reads: self.reads.unwrap_or(default.reads),
+        cluster.objects = ObjectSettings {
             replication: self.replication.unwrap_or(default.replication),
             read_quorum,
             write_quorum,
             kind: self.objects.unwrap_or(default.kind),
             ..default
-        })
+        };
+        if let Some(reads) = self.reads {
+            reads.apply_to(cluster);
+        }
+        Ok(())
     }
 
-    /// Each flag, and whether it asks for another cluster than one with these settings.
-    pub(crate) fn differences(&self, settings: &ObjectSettings) -> [(&'static str, bool); 4] {
+    /// Each flag, and whether it asks for another cluster than this one.
+    pub(crate) fn differences(&self, cluster: &Cluster) -> [(&'static str, bool); 4] {
+        let settings = &cluster.objects;
         let quorums = (settings.read_quorum, settings.write_quorum);
         [
             (
                 "--reads",
-                self.reads.is_some_and(|reads| reads != settings.reads),
+                self.reads
+                    .is_some_and(|reads| !reads.is_setting_of(cluster)),
             ),
             (
                 "--replication",
@@ -475,6 +552,9 @@ impl Cluster {
         self.disk_reserve_bytes = earlier.disk_reserve_bytes;
         self.clients = earlier.clients.clone();
         self.raft = earlier.raft.clone();
+        if self.protocol != Protocol::Raft {
+            self.raft.reads = LeaderReads::Round;
+        }
         self.tls = earlier.tls.clone().map(|tls| TlsSettings {
             mode: Mode::Require,
             directory: TLS_DIRECTORY.into(),
@@ -523,6 +603,11 @@ impl Cluster {
         settings
             .map(|(name, value)| (name.to_owned(), value))
             .collect()
+    }
+
+    /// Whether leaders serve reads from leases.
+    pub(crate) fn has_leases(&self) -> bool {
+        self.raft.reads == LeaderReads::Lease
     }
 
     /// The numbers of its nodes.

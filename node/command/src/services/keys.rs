@@ -66,6 +66,7 @@ impl Service for Keys {
             election: Duration::from_millis(raft.election_milliseconds),
             snapshot_bytes: raft.snapshot_bytes,
         };
+        settings.leases = host.cluster.has_leases();
         match self {
             Self::OnRaft => Box::pin(host.run_member(settings)),
             Self::OnMultiPaxos => Box::pin(host.run_multi_paxos(settings)),

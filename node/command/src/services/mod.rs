@@ -265,6 +265,12 @@ impl Cluster {
             "election-milliseconds is less than twice heartbeat-milliseconds: followers would \
              start elections against a healthy leader",
         )?;
+        let protocol = self.protocol;
+        expect(
+            !self.has_leases() || protocol == Protocol::Raft,
+            "raft.reads",
+            format!("reads = \"lease\" needs raft, because {protocol} has no leases"),
+        )?;
         self.service().check(self)
     }
 }

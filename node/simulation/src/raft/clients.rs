@@ -201,7 +201,7 @@ async fn work_in_session(run: &Run, rng: &mut Rng) -> Result<Infallible, CallErr
     }
 }
 
-async fn write(
+pub(super) async fn write(
     run: &Run,
     session: &mut Session,
     key: Key,

@@ -90,6 +90,7 @@ impl MemberBoot {
     pub(super) fn settings(&self) -> MemberSettings {
         let (drawn, mut settings) = (&self.boot.cluster.plan.settings, MemberSettings::default());
         (settings.service, settings.limits) = (drawn.raft.clone(), drawn.limits.clone());
+        settings.leases = drawn.leases;
         settings.disk = self.boot.disk();
         settings
     }

@@ -14,6 +14,7 @@ mod connections;
 mod disks;
 mod healing;
 mod latency;
+mod leases;
 mod member;
 mod monitor;
 mod multi_paxos;
@@ -23,6 +24,7 @@ mod slow_links;
 mod stale_votes;
 mod steadiness;
 
+pub use leases::{Absence, read_at_deposed_leader};
 pub use member::MemberBoot;
 pub(crate) use member::serve;
 pub(crate) use multi_paxos::serve as serve_multi_paxos;

@@ -1,9 +1,11 @@
 //! The runs that each kind of search claims to cover.
 
 mod asynchronous;
+mod clocks;
 mod guarded;
 mod stabilising;
 
+pub use clocks::TimerBounds;
 pub use guarded::Guard;
 pub use stabilising::{Stabilisation, Timers};
 use stateright::actor::Envelope;

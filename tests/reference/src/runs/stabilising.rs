@@ -3,7 +3,7 @@
 use itertools::Itertools;
 use stateright::actor::{Envelope, Id};
 
-use super::{Class, Duty, Step, asynchronous};
+use super::{Class, Duty, Step, TimerBounds, asynchronous};
 use crate::generator::{Case, Transport};
 use crate::properties::View;
 use crate::world::{Clock, Event, World};
@@ -33,6 +33,8 @@ pub struct Stabilisation {
     pub bound: Option<u8>,
     /// These timers do not fire before stabilisation.
     pub postponed: Vec<u8>,
+    /// The timers that obey their durations before stabilisation.
+    pub timer_bounds: Option<TimerBounds>,
     /// Whether safety is checked only before stabilisation.
     pub has_only_early_safety: bool,
     /// One of these actors may stay down.
@@ -61,6 +63,7 @@ impl Stabilisation {
         world.is_stable = true;
         world.is_fifo = case.transport == Transport::Ordered;
         world.arrived.clear();
+        world.clocks().for_each(|clock| clock.age = 0);
         world.client = (self.client.as_ref()).map(|&(most, _)| Clock::new((0, most)));
     }
 
@@ -107,6 +110,11 @@ impl Stabilisation {
             let mut levels = step.next.locals.iter().map(|it| it.state.level);
             !is_postponed && self.bound.is_none_or(|bound| levels.all(|it| it <= bound))
         });
+        if let Some(bounds) = &self.timer_bounds {
+            steps.retain(|step| bounds.allows(world, step.event));
+            steps.extend(bounds.tick(world));
+        }
+        let is_on_time = (self.timer_bounds.as_ref()).is_none_or(|it| it.is_on_time(world));
         let is_tolerated = match world.down()[..] {
             [] => true,
             [actor] => self.tolerated.contains(&actor),
@@ -119,6 +127,10 @@ impl Stabilisation {
         for duplicates in world.arrived.iter().copied().powerset() {
             let mut next = world.clone();
             next.owed.extend(duplicates);
+            // The messages in flight arrive at once, which an overdue timer would have to precede.
+            if !is_on_time && !next.owed.is_empty() {
+                continue;
+            }
             self.stabilise(case, &mut next);
             // Safety is also checked without the client.
             if world.down().is_empty() {
@@ -255,11 +267,18 @@ impl Stabilisation {
     }
 
     pub(super) fn tidy(&self, case: &Case, world: &mut World) {
-        if matches!(self.timers, Timers::Never | Timers::TakeTurns) {
-            world.clocks().for_each(|clock| *clock = Clock::default());
+        let bounds = self.timer_bounds.as_ref().filter(|_| !world.is_stable);
+        for local in &mut world.locals {
+            for (timer, clock) in (0..).zip(&mut local.timers) {
+                if let Some(clock) = clock
+                    && !bounds.is_some_and(|it| it.covers(timer))
+                {
+                    self.tidy_clock(clock);
+                }
+            }
         }
-        if self.held_back_by.is_none() {
-            world.clocks().for_each(|clock| clock.range = (0, 0));
+        if let Some(clock) = &mut world.client {
+            self.tidy_clock(clock);
         }
         if world.is_stable {
             let before = world.clone();
@@ -269,6 +288,15 @@ impl Stabilisation {
             // A timer that was set before stabilisation may have no time left.
             world.clocks().for_each(|clock| clock.least = 0);
             asynchronous::merge_copies(case, world);
+        }
+    }
+
+    fn tidy_clock(&self, clock: &mut Clock) {
+        if matches!(self.timers, Timers::Never | Timers::TakeTurns) {
+            *clock = Clock::default();
+        }
+        if self.held_back_by.is_none() {
+            clock.range = (0, 0);
         }
     }
 

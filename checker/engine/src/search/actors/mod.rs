@@ -8,9 +8,10 @@
 //! | --- | --- |
 //! | `model` | defines the runs and the properties under partial synchrony |
 //! | `erased` | hides the model's types, so that the modules below are compiled only once |
+//! | `ages` | says which steps the timers allow that are never early or never late |
 //! | `ids` | gives ids to the model's values, caches its steps, and checks its symmetry |
-//! | `asynchronous` | searches the phase before stabilisation, and skips subsumed states |
-//! | `stable` | searches the phase after stabilisation, from the states that `asynchronous` finds |
+//! | `before_stabilisation` | searches the phase before stabilisation, and skips subsumed states |
+//! | `after_stabilisation` | searches the phase after it, from the states of the first phase |
 //! | `rounds` | checks only safety, one term or ballot at a time |
 //! | `walks` | takes long random walks with faults, and then stabilises |
 //! | `sampling` | simulates random runs with message delays |
@@ -37,6 +38,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use super::panics::{self, describe_panic};
 
 mod after_stabilisation;
+mod ages;
 mod before_stabilisation;
 mod confirmation;
 pub mod erased;
@@ -52,6 +54,7 @@ mod sampling;
 mod verdicts;
 mod walks;
 
+pub(crate) use ages::schedule::with_times;
 pub(crate) use confirmation::confirm;
 pub use confirmation::{Agreement, Comparison, Opinion};
 pub use erased::{Renumbering, RoundHints, Scopes};
@@ -63,8 +66,8 @@ pub use model::renumbering::{AnyRounds, RoundMap};
 pub use model::scopes::{Clause, Invariant, Witness, reader};
 pub use model::types::{Action, CheckableActor, History, Host};
 pub use model::{
-    BrokenLink, DELIVERIES_END, Disks, Durations, Liveness, LivenessOf, PartialSynchrony, Phased,
-    PhasedAction, Restrictions, Running, kind,
+    BrokenLink, DELIVERIES_END, Disks, Durations, Expiry, Liveness, LivenessOf, PartialSynchrony,
+    Phased, PhasedAction, Restrictions, Running, TimerBounds, kind,
 };
 pub(crate) use reduced::explore_tuples;
 pub(crate) use rounds::without_search;

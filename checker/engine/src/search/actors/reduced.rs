@@ -40,6 +40,9 @@ type Conclude<'a> = dyn FnMut(Searched) -> Result<(), Declined> + 'a;
 fn check_symmetry(cache: &mut Cache, plan: &Plan) {
     let [tuple, envelopes] = <[_; 2]>::from(cache.model.initial()).map(<[_]>::to_vec);
     let (group, names) = (Arc::clone(&cache.group), &plan.properties.liveness);
+    if group.order() > 1 && cache.model.model.has_ages() {
+        group.refute(|| "some timers are never early or never late".to_owned());
+    }
     if !cache.is_closed(&envelopes) || cache.fixing_tuple(&tuple, &[]) != group.all_swaps() {
         group.refute(|| "the actors differ in the initial state".to_owned());
     }
@@ -185,6 +188,10 @@ pub fn reduce(
         }
         if !matches!(model.model.init_network, Network::UnorderedDuplicating(..)) {
             return Err(Declined::new("it needs a duplicating network"));
+        }
+        // The search has no state in which an actor is down, and its timers would hold time back.
+        if !model.has_pauses() && model.model.max_crashes > 0 {
+            return Err(Declined::new("the actors can crash, but cannot pause"));
         }
         let (forked, ids) = (ids.fork(), std::cell::RefCell::new(ids));
         let concluded = |Searched {

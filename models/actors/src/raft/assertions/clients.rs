@@ -3,6 +3,7 @@
 use quorate::protocol::{Input, ProcessSet};
 use quorate::raft::{Entry, Output, Proposal, Request, State, StateMachine, Ticket};
 
+use super::lease::reads_by_lease;
 use super::replication::{entries_after, reported};
 use super::{Step, is_quorum, leader};
 
@@ -11,6 +12,9 @@ pub fn confirms_reads<M: StateMachine>(step: &Step<'_, M>, first_voters: Process
     let Some(before) = leader(step.before) else {
         return answered(step).next().is_none();
     };
+    if reads_by_lease(step, first_voters) {
+        return true;
+    }
     let pending = leader(step.after).into_iter().flat_map(|it| &it.reads);
     let mut new = pending.filter(|it| !before.reads.contains(it));
     let waits = new.all(|it| it.round > before.round);

@@ -4,6 +4,7 @@ use quorate::protocol::{Input, ProcessId, ProcessSet};
 use quorate::raft::{Extensions, Message, Output, Position, Role, StateMachine, Timer};
 
 use super::leadership::must_ignore;
+use super::lease::is_forbidden;
 use super::{
     Step, campaigns, current, current_from, is_quorum, leader, leader_in_term, sets_election_timer,
 };
@@ -96,6 +97,7 @@ pub fn refuses_for_a_reason<M: StateMachine>(
     let must_grant = deserves_vote(step, candidate, request) == Some(true)
         && request.term() >= step.before.term
         && step.after.alarm.is_none()
+        && !is_forbidden(step)
         && !must_ignore(step, first_voters, extensions);
     !must_grant || (step.sent()).any(|(to, it)| to == candidate && is_granted(it))
 }

@@ -15,6 +15,7 @@ mod clients;
 mod disk;
 mod election;
 mod leadership;
+mod lease;
 pub mod names;
 mod replication;
 
@@ -88,6 +89,15 @@ pub fn assertions<M: StateMachine>(
             })
             .assert(names::TAKES_OVER, move |step| {
                 leadership::takes_over(step, voters)
+            });
+    }
+    if extensions.leases {
+        all = all
+            .assert(names::PROMISES, lease::renews_promise)
+            .assert(names::KEEPS_PROMISE, lease::keeps_promise)
+            .assert(names::TIMES_LEASE, lease::times_lease)
+            .assert(names::USES_LEASE, move |step| {
+                lease::uses_lease(step, voters)
             });
     }
     all

@@ -32,3 +32,8 @@ pub const MARKS_COMMITTED: &str = "a server marks only committed entries as comm
 pub const READS: &str = "a read is answered only after a quorum of voters has confirmed its round";
 pub const REPLIES: &str = "a client is answered only when its entry is committed";
 pub const REQUESTS: &str = "a server accepts or rejects each request, and drops none";
+
+pub const PROMISES: &str = "a start or a leader's message begins a promise, and its timer ends it";
+pub const KEEPS_PROMISE: &str = "during its promise, a server votes only in a transfer";
+pub const TIMES_LEASE: &str = "a lease begins with its round, and ends at its timer or a transfer";
+pub const USES_LEASE: &str = "a leader with a valid lease answers a read without a message";

@@ -12,6 +12,7 @@ use quorate_actors::{logs, wrong_rule};
 mod clients;
 mod disks;
 mod elections;
+mod leases;
 mod members;
 mod replication;
 mod snapshots;
@@ -35,6 +36,11 @@ pub fn without_clients() -> Mutants<Register> {
 
 /// The mutants of the model with clients.
 pub fn with_clients() -> Mutants<Machine> {
+    itertools::concat([of_any_scenario(), leases::all()])
+}
+
+/// The bugs that clients reveal without leases.
+fn of_any_scenario() -> Mutants<Machine> {
     itertools::concat([
         of_service(),
         logs::mutants::clients::all::<Raft<Machine>>(),
@@ -51,7 +57,7 @@ pub fn only_in_walks() -> Mutants<Machine> {
 
 /// The mutants that random walks can plant.
 pub fn for_walks() -> Mutants<Machine> {
-    itertools::concat([of_log(), with_clients(), only_in_walks()])
+    itertools::concat([of_log(), of_any_scenario(), only_in_walks()])
 }
 
 /// The mutants that a check of refinement can plant, because they need neither a particular state

@@ -4,6 +4,7 @@ use fastrand::Rng;
 use quorate::protocol::ProcessId;
 use quorate_actors::faults::LostWrites;
 
+use super::super::logs::Log;
 use super::super::scenario::{FIRST_LEADER, Name, Scenario, ScenarioError, server_id};
 use super::conditions::Conditions;
 
@@ -41,11 +42,7 @@ fn one_of<T: Copy, const N: usize>(random: &mut Rng, options: [T; N]) -> T {
 }
 
 /// The scenario that `seed` selects. By default, the seed also chooses between three and five `servers`.
-pub fn draw(
-    seed: u64,
-    servers: Option<u8>,
-    can_change_members: bool,
-) -> Result<Scenario, ScenarioError> {
+pub fn draw<L: Log>(seed: u64, servers: Option<u8>) -> Result<Scenario, ScenarioError> {
     // The walk draws its weights from the same seed, and must not get the same numbers.
     let random = &mut Rng::with_seed(!seed);
     let mut scenario = Scenario::named(Name::Retries);
@@ -54,7 +51,7 @@ pub fn draw(
     if servers < 3 {
         return Err(ScenarioError::ServersOfWalk(servers));
     }
-    scenario.validate(can_change_members)?;
+    scenario.validate::<L>()?;
     scenario.scripts = (0..CLIENTS)
         .map(|_| one_of(random, SCRIPTS).to_owned())
         .collect();
@@ -82,7 +79,7 @@ pub fn draw(
         0 | 1 => conditions.deaf = Some(random.u8(1..=servers)),
         // Among three servers, the two that the partition still links would be a majority.
         2 | 3 => conditions.partial_partition = servers > 3,
-        4..=6 if can_change_members => {
+        4..=6 if L::CHANGES_MEMBERS => {
             let (removed, added) = one_of(random, [(1, 1), (1, 1), (2, 2), (1, 0), (0, 1)]);
             scenario.next_voters = (1 + removed..=servers + added).collect();
         }

@@ -1,5 +1,5 @@
 //! Checks safety with one state for each tuple. That state has every message that is in flight in
-//! any state with this tuple.
+//! any state with this tuple. States whose timers have different ages stay apart.
 //!
 //! * **Claim:** the search reaches every reachable tuple and takes every step, because a merged
 //!   state subsumes each state that was merged into it. It may reach other tuples too.

@@ -41,9 +41,14 @@ pub trait Space {
     fn histories(&mut self, history: Id, id: StepId) -> SmallVec<Id, 2>;
     /// Whether an actor in state `local` ignores `envelope` forever, so the search may discard it.
     fn forgets(&mut self, local: Id, envelope: Id) -> bool;
+    /// Whether step `id` sets a bounded timer, or depends on the age of one.
+    fn depends_on_ages(&self, _id: StepId) -> bool {
+        false
+    }
 }
 
-/// A step that changes an actor's state, the model's history variable, or both.
+/// A step that changes an actor's state or the model's history variable, or that
+/// [depends on ages](Space::depends_on_ages).
 #[derive(Clone, Copy)]
 pub struct Move {
     pub step: StepId,
@@ -185,10 +190,17 @@ impl Moves {
                 // report must know, for example, which timers have fired.
                 let is_plain = matches!(event.1, Input::Deliver(_)) && outcome.violated == 0;
                 let (local, violated) = (outcome.local, outcome.violated);
+                let is_timed = space.depends_on_ages(step);
                 for history in space.histories(before, step) {
-                    let is_same =
-                        |it: &Move| (it.local, it.history, it.sent) == (local, history, sent);
-                    if (local, history, violated) == (from, before, 0) {
+                    let has_same_times = |other: StepId| {
+                        !is_timed && !space.depends_on_ages(other)
+                            || space.step(other).outcome.set == space.step(step).outcome.set
+                    };
+                    let is_same = |it: &Move| {
+                        (it.local, it.history, it.sent) == (local, history, sent)
+                            && has_same_times(it.step)
+                    };
+                    if (local, history, violated) == (from, before, 0) && !is_timed {
                         bits::insert_all(&mut answers, self.sets.get(sent));
                     } else if !(is_plain && self.all[first..].iter().any(is_same)) {
                         self.all.push(Move {

@@ -134,6 +134,10 @@ impl<'a> Prefix<'a> {
 
     #[inline]
     fn take(&mut self, parent: &Parent, step: Move) -> Result<(), Declined> {
+        let Some(ages) = self.steps.ages_after(parent.ages, step.step) else {
+            return Ok(());
+        };
+        self.search.ages = ages;
         let (tuple, is_new) = self.search.propose(&mut self.steps.cache, parent, step);
         if is_new {
             self.evaluate_tuple(tuple)?;

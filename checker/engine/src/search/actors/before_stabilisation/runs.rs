@@ -7,6 +7,7 @@ use super::prefix::{Prefix, Witness};
 use super::steps::Steps;
 use crate::search::Settings;
 use crate::search::actors::before_stabilisation::subsumption::{NO_PARENT, Number};
+use crate::search::actors::ids::ages::{AgesId, FIRST_AGES};
 use crate::search::actors::ids::network::{HISTORY, LOCALS};
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Canonical, Event, Input, Part, Tuple, locals};
@@ -21,6 +22,7 @@ type IsWanted<'a> = dyn Fn(&mut Cache, &[Id], &[Id]) -> bool + 'a;
 struct Walk {
     events: Vec<Event>,
     tuple: Tuple,
+    ages: AgesId,
     network: Vec<Id>,
 }
 
@@ -30,12 +32,16 @@ impl Walk {
         Self {
             events: Vec::new(),
             tuple: tuple.into(),
+            ages: FIRST_AGES,
             network: network.into(),
         }
     }
 
     fn take(&mut self, steps: &mut Steps, id: StepId) {
         self.tuple[HISTORY] = steps.histories(self.tuple[HISTORY], id)[0];
+        self.ages = steps
+            .ages_after(self.ages, id)
+            .expect("the step is in time");
         let step = steps.step(id);
         self.tuple[LOCALS + step.event.0] = step.outcome.local;
         self.network.extend(&step.outcome.sent);
@@ -47,8 +53,9 @@ impl Walk {
             Input::Deliver(envelope) => Some(*self.network.iter().find(|it| **it == envelope)?),
             _ => None,
         };
-        (steps.steps(locals(&self.tuple)[actor], envelope))
-            .find(|it| steps.step(*it).event == event)
+        let mut own = steps.steps(locals(&self.tuple)[actor], envelope);
+        let id = own.find(|it| steps.step(*it).event == event)?;
+        steps.ages_after(self.ages, id).and(Some(id))
     }
 
     /// Replays `events`, skipping disabled ones. Returns `None` if a state fails `within_boundary`.
@@ -98,6 +105,7 @@ impl Walk {
             for id in steps.steps(local, envelope) {
                 let outcome = &steps.step(id).outcome;
                 if outcome.local == local
+                    && !steps.depends_on_ages(id)
                     && !outcome.sent.iter().all(|it| self.network.contains(it))
                     && steps.histories(history, id)[0] == history
                 {

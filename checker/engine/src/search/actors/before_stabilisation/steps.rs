@@ -6,6 +6,7 @@ use foldhash::HashMap;
 use smallvec::SmallVec;
 
 use super::moves::{Space, Step, StepId};
+use crate::search::actors::ids::ages::AgesId;
 use crate::search::actors::ids::obsolete::ObsoleteMessages;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Event, Input};
@@ -14,7 +15,10 @@ use crate::search::actors::model::Mark;
 pub struct Steps {
     pub cache: Cache,
     restarts: bool,
+    has_ages: bool,
     pub all: Vec<Step>,
+    /// For each of those steps, the result of [`Space::depends_on_ages`].
+    are_timed: Vec<bool>,
     known: HashMap<(Id, Option<Id>), Range<StepId>>,
     histories: HashMap<(Id, StepId), Id>,
     pub forgets_obsolete: bool,
@@ -27,9 +31,11 @@ pub struct Steps {
 impl Steps {
     pub fn new(cache: Cache, restarts: bool) -> Self {
         Self {
+            has_ages: cache.model.model.has_ages(),
             cache,
             restarts,
             all: Vec::new(),
+            are_timed: Vec::new(),
             known: HashMap::default(),
             histories: HashMap::default(),
             forgets_obsolete: true,
@@ -61,11 +67,26 @@ impl Steps {
             _ if matches!(input, Input::Timeout(_)) => self.cache.note(Mark::Taken, event),
             _ => {}
         }
-        self.all.extend(outcome.map(|outcome| Step {
-            from,
-            event,
-            outcome,
-        }));
+        if let Some(outcome) = outcome {
+            let is_timed = self.has_ages && self.cache.depends_on_ages((from, input), &outcome);
+            self.are_timed.push(is_timed);
+            self.all.push(Step {
+                from,
+                event,
+                outcome,
+            });
+        }
+    }
+
+    /// The zone after step `id`, or `None` if no ages of the zone `ages` allow that step.
+    #[inline]
+    pub fn ages_after(&mut self, ages: AgesId, id: StepId) -> Option<AgesId> {
+        if !self.has_ages {
+            return Some(ages);
+        }
+        let step = &self.all[id as usize];
+        self.cache
+            .ages_after(ages, (step.from, step.event.1), &step.outcome)
     }
 }
 
@@ -111,5 +132,9 @@ impl Space for Steps {
 
     fn forgets(&mut self, local: Id, envelope: Id) -> bool {
         self.forgets_obsolete && self.obsolete.contains(&self.cache, local, envelope)
+    }
+
+    fn depends_on_ages(&self, id: StepId) -> bool {
+        self.are_timed[id as usize]
     }
 }

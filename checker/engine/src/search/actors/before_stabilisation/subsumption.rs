@@ -1,13 +1,15 @@
 //! The search by subsumption. A state *subsumes* another state if it has the same *tuple* (local
-//! states and history) and a superset of the messages.
+//! states and history) and a superset of the messages. If some timers are never early or never
+//! late, it must also have a superset of their possible ages.
 //!
 //! * **Claim:** a search that skips subsumed states still reaches every tuple, because a state can
 //!   take every step of the states that it subsumes. The search need not drop messages, because a
 //!   loss leads to a subsumed state. The search also treats a crash and its recovery as one step,
 //!   because any crash can be postponed until just before the recovery.
 //! * **Condition:** the network may duplicate messages, so a delivery removes none. The properties
-//!   and `within_boundary` read neither the network nor which actors are down.
-//! * **Check:** `reduced.rs` checks the kind of network. `plan.rs` accepts a property only if the
+//!   and `within_boundary` read neither the network nor which actors are down. If timers are
+//!   never late, an actor can pause, or else none crashes.
+//! * **Check:** `reduced.rs` checks the kind of network and the pauses. `plan.rs` accepts a property only if the
 //!   property has no access to the network, or if the user declares `ignore_network`. `prefix.rs`
 //!   tests that declaration by removing messages and crashing actors. That test is incomplete.
 
@@ -21,6 +23,7 @@ use super::bits::{self, Summary};
 use super::moves::{Move, Moves, Space, StepId};
 use crate::properties::Progress;
 use crate::search::actors::Declined;
+use crate::search::actors::ids::ages::{AgesId, FIRST_AGES};
 use crate::search::actors::ids::group::{IDENTITY, Permutation, Swaps};
 use crate::search::actors::ids::lists::Lists;
 use crate::search::actors::ids::network::{HISTORY, LOCALS};
@@ -49,6 +52,7 @@ pub type TupleId = u32;
 /// A stored state. It stays stored even if a later state subsumes it.
 struct Node {
     tuple: TupleId,
+    ages: AgesId,
     depth: u32,
     /// The offset and the length of the state's message set in [`Subsumption::message_sets`].
     start: u32,
@@ -71,6 +75,7 @@ pub struct Parent {
     pub number: Number,
     pub id: TupleId,
     pub tuple: Tuple,
+    pub ages: AgesId,
     pub network: Vec<u32>,
     pub moves: Vec<Move>,
 }
@@ -137,6 +142,8 @@ pub struct Subsumption {
     /// stored until [`Self::keep`] accepts it.
     pub tuple: Tuple,
     pub network: Vec<u32>,
+    /// The caller sets this, if the model has bounded timers.
+    pub ages: AgesId,
     id: TupleId,
     cause: (Number, StepId),
     /// How that successor has become canonical.
@@ -157,6 +164,7 @@ impl Subsumption {
                 swaps: cache.fixing_tuple(tuple, &[]),
                 candidates: HashMap::default(),
             },
+            ages: FIRST_AGES,
             cause: (NO_PARENT, 0),
             ..Self::default()
         };
@@ -246,23 +254,26 @@ impl Subsumption {
         }
     }
 
-    /// Whether a stored state with the same tuple has every message of `network`.
+    /// Whether a stored state with the same tuple has every message of `network`, and all the ages.
     #[inline]
-    fn is_contained(&self, network: &[u32]) -> bool {
+    fn is_contained(&self, cache: &Cache, network: &[u32]) -> bool {
         let summary = bits::summary(network);
         let mut states = self.antichains[self.id as usize].states.iter().rev();
         states.any(|(other, number)| {
-            let messages = || Self::messages(&self.message_sets, &self.nodes[*number as usize]);
-            bits::is_subset(&summary, other) && bits::is_subset(network, messages())
+            bits::is_subset(&summary, other) && {
+                let node = &self.nodes[*number as usize];
+                bits::is_subset(network, Self::messages(&self.message_sets, node))
+                    && cache.ages.includes(node.ages, self.ages)
+            }
         })
     }
 
     fn is_subsumed(&mut self, cache: &mut Cache) -> bool {
-        if self.is_contained(&self.network) {
+        if self.is_contained(cache, &self.network) {
             return true;
         }
         self.list_images(cache);
-        (1..self.images.len()).any(|at| self.is_contained(self.images.get(at as u32)))
+        (1..self.images.len()).any(|at| self.is_contained(cache, self.images.get(at as u32)))
     }
 
     fn remove_subsumed(&mut self, cache: &mut Cache) {
@@ -274,7 +285,8 @@ impl Subsumption {
             states.retain(|(other, number)| {
                 let node = &mut self.nodes[*number as usize];
                 let is_subsumed = bits::is_subset(other, &summary)
-                    && bits::is_subset(Self::messages(&self.message_sets, node), network);
+                    && bits::is_subset(Self::messages(&self.message_sets, node), network)
+                    && cache.ages.includes(self.ages, node.ages);
                 if is_subsumed {
                     self.progress.unique -= 1;
                     self.progress.frontier -= usize::from(std::mem::take(&mut node.is_open));
@@ -290,15 +302,12 @@ impl Subsumption {
         if self.is_subsumed(space.cache()) {
             return Ok(());
         }
-        if let Some((_, old)) = self.antichains[self.id as usize]
-            .states
-            .first()
-            .filter(|_| self.merges)
-        {
-            bits::insert_all(
-                &mut self.network,
-                Self::messages(&self.message_sets, &self.nodes[*old as usize]),
-            );
+        if self.merges {
+            let states = &self.antichains[self.id as usize].states;
+            let mut nodes = states.iter().map(|(_, it)| &self.nodes[*it as usize]);
+            if let Some(old) = nodes.find(|it| it.ages == self.ages) {
+                bits::insert_all(&mut self.network, Self::messages(&self.message_sets, old));
+            }
         }
         self.image.clone_from(&self.network);
         if !self.moves.close(space, &self.tuple, &mut self.network) {
@@ -328,6 +337,7 @@ impl Subsumption {
             .map_or(1, |it| it.depth + 1);
         self.nodes.push(Node {
             tuple: self.id,
+            ages: self.ages,
             depth,
             start: self.message_sets.len() as u32,
             length: self.network.len() as u32,
@@ -355,6 +365,7 @@ impl Subsumption {
                 self.progress.frontier -= 1;
                 self.expanded += 1;
                 (parent.id, parent.tuple) = (node.tuple, Tuple::from(self.tuples.get(node.tuple)));
+                parent.ages = node.ages;
                 Self::messages(&self.message_sets, node).clone_into(&mut parent.network);
                 self.moves
                     .list(space, &parent.tuple, &parent.network, &mut parent.moves);

@@ -135,6 +135,8 @@ impl Confirmation<'_> {
                 .to_owned()
         } else if model.is_timed_from_start {
             "it cannot search runs that are timed from their start".to_owned()
+        } else if model.has_ages() {
+            "it cannot search timers that are never early or never late".to_owned()
         } else if self.scopes.demands_all_rounds() {
             "it needs a bound on the terms or ballots".to_owned()
         } else if self.properties.iter().any(|it| it.name == NO_DEADLOCK) {

@@ -18,7 +18,7 @@ use crate::properties::{Condition, Fairness, Predicate, Property};
 use crate::search::actors::model::scopes::Clause;
 use crate::search::actors::model::types::{CheckableActor, History, Host, Starter, Wrapper};
 use crate::search::actors::model::{
-    self, BrokenLink, Liveness, OnRunning, PartialSynchrony, Running,
+    self, BrokenLink, Liveness, OnRunning, OnValue, PartialSynchrony, Running, TimerBounds,
 };
 use crate::search::erased::{ErasedState, Key};
 use crate::search::model_stepper::Representative;
@@ -196,6 +196,15 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static> PartialS
         for (name, it) in self.postponed.iter().cloned() {
             (new.postponed).push((name, Arc::new(move |timer| it(timer.revealed()))));
         }
+        let erased = |is_it: &OnValue<A::Timer>| -> OnValue<Key> {
+            let is_it = Arc::clone(is_it);
+            Arc::new(move |timer| is_it(timer.revealed()))
+        };
+        new.timer_bounds = TimerBounds {
+            never_early: self.timer_bounds.never_early.iter().map(erased).collect(),
+            never_late: self.timer_bounds.never_late.iter().map(erased).collect(),
+            drift: self.timer_bounds.drift,
+        };
         for it in self.due.iter().cloned() {
             new.due.push(Arc::new(move |running, id, timer| {
                 it(&revealed(running), id, timer.revealed())

@@ -27,6 +27,15 @@ impl Synchrony {
             self.durations.is_none() || !assumed.timers_take_turns,
             "`timers_take_turns` contradicts `with_durations`, and each method that implies it"
         );
+        // A timer may have any time left at stabilisation, so later runs ignore its earlier bounds.
+        let checks_only_early = self.has_ages() && !self.is_timed_from_start;
+        assert!(
+            !checks_only_early || self.late_safety != Some(true),
+            "`safety_after_stabilisation` contradicts `never_early` and `never_late`"
+        );
+        if checks_only_early {
+            self.late_safety = Some(false);
+        }
         // A lossy network can drop the message instead, and an ordered one consumes it.
         self.tracks_arrivals = !assumed.redelivery
             && !self.is_lossy()

@@ -26,6 +26,8 @@ use crate::search::actors::{Declined, guarded};
 use crate::search::monitor::Monitor;
 use crate::tell;
 
+const TIMED_RUNS: &str = "runs with instant messages";
+
 /// The states that are reachable before the network stabilises, in breadth-first order.
 struct States<'a> {
     model: &'a Synchrony,
@@ -52,6 +54,8 @@ impl States<'_> {
             progress.generated += 1;
             match self.model.next_state(&state, action) {
                 Some(next) if next.is_stable() => stable.push(((number, position), next)),
+                // Only the initial state can stabilise.
+                Some(_) if self.model.is_timed_from_start => {}
                 Some(next) => self.add(next, Some((number, position))),
                 None => {}
             }
@@ -120,6 +124,8 @@ fn search(
             }
             _ if plan.is_ended_by(witnessed, settings) => break End::Found,
             Some(end) => break end,
+            // The only state before stabilisation says nothing about the progress.
+            None if model.is_timed_from_start => monitor.enter(progress, TIMED_RUNS.to_owned()),
             None => monitor.enter(progress, String::new()),
         }
         for (origin, state) in states.expand(number, &mut progress) {
@@ -231,7 +237,7 @@ pub(crate) fn explore_timed(
             Ok(Reduced { exploration, facts }) => {
                 found.verdicts.extend(exploration.verdicts);
                 (conclusions.facts, found.end) = (facts, exploration.end);
-                if others.is_empty() || model.is_timed_from_start {
+                if others.is_empty() || model.is_timed_from_start && !model.has_ages() {
                     found.progress = exploration.progress;
                 }
             }

@@ -21,6 +21,7 @@ use super::typed::Typed;
 use crate::properties::Property;
 use crate::search::FingerprintBits::Bits128;
 use crate::search::actors::Declined;
+use crate::search::actors::ages::BoundedTimer;
 use crate::search::actors::erased::{Action, ActorsState, ErasedActor, State, Synchrony};
 use crate::search::actors::model::Mark;
 use crate::search::actors::model::per_round::{Fact, facts};
@@ -464,6 +465,18 @@ impl IdModel {
         let Local { actor, spans, .. } = self.parts.locals.get(local);
         let (actor, spans) = (*actor, spans.clone().into_iter());
         (spans.map(|(timer, span)| (self.timeout(actor, timer), span))).collect()
+    }
+
+    /// The timers in state `local` that are never early or never late.
+    pub fn bounded_timers(&mut self, local: Id) -> Vec<BoundedTimer<Id>> {
+        let owner = self.actor(local);
+        let mut all = Vec::new();
+        for (key, span) in self.spans(local) {
+            if let Some(limits) = self.model.limits(self.timer(key).1, span) {
+                all.push(BoundedTimer { owner, key, limits });
+            }
+        }
+        all
     }
 
     pub fn is_postponed(&self, timeout: Id) -> bool {

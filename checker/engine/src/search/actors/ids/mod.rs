@@ -14,6 +14,7 @@ use super::model::Mark;
 use crate::search::component_search::Mask;
 use crate::search::distinct::lock;
 
+pub mod ages;
 mod canonical;
 mod classes;
 pub mod group;
@@ -30,6 +31,7 @@ pub mod table;
 mod terms;
 pub mod typed;
 
+use ages::AgeTable;
 pub use canonical::Canonical;
 use group::Group;
 pub use id_model::IdModel;
@@ -75,6 +77,7 @@ pub struct Cache {
     noted: HashSet<(Mark, Input)>,
     views: Views,
     sets: Sets,
+    pub ages: AgeTable,
 }
 
 impl Cache {
@@ -91,6 +94,7 @@ impl Cache {
             comparisons: Comparisons::default(),
             noted: HashSet::default(),
             sets: Sets::new(None),
+            ages: AgeTable::default(),
         }
     }
 
@@ -108,6 +112,7 @@ impl Cache {
             comparisons: Comparisons::default(),
             noted: HashSet::default(),
             sets: Sets::new(Some(&self.sets)),
+            ages: AgeTable::default(),
             views: Views::new(&self.properties, wanted),
         }
     }

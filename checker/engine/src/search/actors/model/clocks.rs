@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use stateright::actor::Id;
 
+use crate::search::actors::ages::Ages;
 use crate::search::actors::model::span::{Span, Ticks};
 
 /// The settings of a model whose timers have durations.
@@ -26,6 +27,8 @@ pub struct Durations {
 struct Seen {
     /// The first error about a timer that cannot be modelled, such as one with zero duration.
     refusal: OnceLock<String>,
+    /// The first error about a bounded timer whose maximum duration cannot be modelled.
+    refused_bound: OnceLock<String>,
     has_zero: AtomicBool,
     divisor: AtomicU64,
 }
@@ -136,6 +139,42 @@ impl Durations {
         });
         Span { least, most }
     }
+
+    /// Like [`Self::span`], but adds the fraction `drift` at both ends, and rounds outwards.
+    pub(crate) fn widened_span(
+        &self,
+        range: &Range<Duration>,
+        drift: f64,
+        timer: impl Fn() -> String,
+    ) -> Span {
+        const WHOLE: u128 = 1_000_000_000;
+        let parts = (drift * WHOLE as f64).round() as u128;
+        let tick = self.resolution.as_nanos() * WHOLE;
+        let longest = range.end.max(range.start);
+        let least = range.start.as_nanos() * (WHOLE - parts) / tick;
+        let most = (longest.as_nanos() * (WHOLE + parts)).div_ceil(tick);
+        if !(1..=Ticks::MAX.into()).contains(&most) {
+            self.seen.refused_bound.get_or_init(|| {
+                format!(
+                    "{} must obey its duration, but that is {longest:?}. It must be 1 to 2³² − 1 \
+                     times the resolution of {:?}.",
+                    timer(),
+                    self.resolution
+                )
+            });
+        }
+        let [least, most] = [least, most].map(|it| Ticks::try_from(it).unwrap_or(Ticks::MAX));
+        let rounded = self.duration(least.into())..self.duration(most.into());
+        Span {
+            least,
+            ..self.span(&rounded, timer)
+        }
+    }
+
+    /// Why the ages of the bounded timers are unknown, if they are.
+    pub(crate) fn refused_bound(&self) -> Option<&String> {
+        self.seen.refused_bound.get()
+    }
 }
 
 /// A pending timer.
@@ -163,6 +202,8 @@ pub struct Client {
 #[derive(Clone, Debug, Hash, PartialEq)]
 pub struct Clocks<T> {
     pub timers: BTreeMap<(Id, T), Clock>,
+    /// Set before stabilisation, if some timers are never early or never late.
+    pub ages: Option<Ages<T>>,
     pub client: Option<Client>,
     pub stopwatch: Stopwatch,
 }
@@ -213,6 +254,7 @@ impl<T> Clocks<T> {
 
     /// Starts the time, for this many liveness properties.
     pub fn stabilise(&mut self, has_fresh_timers: bool, properties: usize) {
+        self.ages = None;
         self.stopwatch.waits = vec![Wait::default(); properties];
         (self.all().filter(|_| !has_fresh_timers)).for_each(|it| it.left[0] = Duration::ZERO);
     }

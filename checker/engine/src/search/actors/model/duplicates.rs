@@ -11,7 +11,7 @@ use stateright::actor::{ActorModelAction, Command, Envelope, Id, Network, Out};
 
 use super::step::actor_of;
 use super::types::{Action, CheckableActor, History};
-use super::{PartialSynchrony, Phased, State, network};
+use super::{PartialSynchrony, Phased, SetTimers, State, network};
 use crate::search::erased::Key;
 
 impl<S, T> Phased<S, T> {
@@ -80,7 +80,9 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             return None;
         }
         let old = &*state.actors.actor_states[at];
-        if !self.is_no_op(old, action, &self.react(dst, (old, &None), action)) {
+        if !Self::is_in_time(state, action)
+            || !self.is_no_op(old, action, &self.react(dst, (old, &None), action))
+        {
             return None;
         }
         let (mut next, msg) = (state.clone(), msg.clone());
@@ -89,6 +91,9 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             network::take(&mut next.actors.network, envelope)?;
         } else if !next.arrived.insert(Key::of(envelope)) {
             return None;
+        }
+        if let Some(clocks) = &mut next.clocks {
+            self.note_ages(clocks, (dst, action), &SetTimers::new());
         }
         Some(next)
     }

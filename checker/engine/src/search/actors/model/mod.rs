@@ -21,6 +21,7 @@ use crate::search::distinct::lock;
 use crate::search::erased::Key;
 use crate::search::short::Short;
 
+mod bounded;
 mod clocks;
 mod disks;
 mod duplicates;
@@ -39,6 +40,7 @@ mod stopwatch;
 mod timed;
 pub mod types;
 
+pub use bounded::TimerBounds;
 use clocks::Clocks;
 pub use clocks::Durations;
 pub use disks::Disks;
@@ -49,6 +51,7 @@ use properties::Obligation;
 use renaming::Renaming;
 use restrictions::Tally;
 pub use restrictions::{Mark, Restrictions, kind};
+pub use stopwatch::Expiry;
 pub use timed::{SetTimers, waits};
 use types::{Action, CheckableActor, History, Host, Starter, Wrapper};
 
@@ -74,6 +77,10 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     /// Named predicates on timers. A matching timer cannot fire before stabilisation.
     #[doc(hidden)]
     pub postponed: Vec<(&'static str, OnValue<A::Timer>)>,
+    #[doc(hidden)]
+    pub timer_bounds: TimerBounds<A::Timer>,
+    /// Whether a state has a zone of ages, so that no time passes in steps before stabilisation.
+    has_symbolic_ages: bool,
     #[doc(hidden)]
     pub due: Vec<IsDue<A>>,
     #[doc(hidden)]
@@ -111,11 +118,11 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     /// updating that variable after stabilisation.
     extends_history: bool,
     pub(crate) stabilises: bool,
-    /// Whether the system is synchronous from the start. If so, no timer has partly elapsed when
+    /// Whether the system can stabilise only at the start. If so, no timer has partly elapsed when
     /// the clock starts, and a tolerated actor may crash at any later moment.
     #[doc(hidden)]
     pub is_timed_from_start: bool,
-    /// Whether the user has given up the faults that runs lack if they are timed from their start.
+    /// Whether the user has given up the runs that do not stabilise at their start.
     #[doc(hidden)]
     pub assumes_no_transient_faults: bool,
     #[doc(hidden)]
@@ -220,6 +227,7 @@ pub enum PhasedAction<T> {
     },
     /// Time passes, and no timer fires. A `Timed` action fires a timer either as early or as late
     /// as possible. To fire the timer at a moment in between, a run takes `Wait` actions first.
+    /// Before stabilisation, time passes only if some timers are never early or never late.
     Wait(Duration),
 }
 
@@ -276,6 +284,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             own_fairness: Vec::new(),
             bounds: Vec::new(),
             postponed: Vec::new(),
+            timer_bounds: TimerBounds::default(),
+            has_symbolic_ages: false,
             due: Vec::new(),
             obsolete: Vec::new(),
             interchangeable: Vec::new(),
@@ -315,7 +325,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         self.broken_links.iter().any(|link| link.loses(src, dst))
     }
 
-    /// Returns a variant of this model with fewer actions.
+    /// Returns a variant of this model with fewer actions, for a search. Its ages are symbolic.
     ///
     /// If `stabilises` is false, the variant has no `Stabilise` action. If `hides_network` is true,
     /// the variant may omit `Drop` actions. Omitting drops is sound only if no property reads the
@@ -325,6 +335,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         let is_ordered = matches!(self.model.init_network, Network::Ordered(_));
         Self {
             tally: Arc::default(),
+            has_symbolic_ages: true,
             omits_drops: hides_network && !is_ordered,
             ..self.stabilising(stabilises)
         }
@@ -352,6 +363,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         Self {
             extends_history: true,
             is_timed_from_start,
+            assumes_no_transient_faults: !self.is_timed_with_faults(),
             tracks_arrivals: self.tracks_arrivals,
             ..self.narrowed(false, false)
         }
@@ -386,11 +398,12 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         steps.any(|next| !Model::within_boundary(&*self.model, &next))
     }
 
-    /// The faults that the model allows and the user has not given up, although no run has them.
+    /// The faults that the model allows and the user has not given up, although no run that
+    /// stabilises at its start has them.
     #[doc(hidden)]
     pub fn omitted_faults(&self) -> Vec<&'static str> {
         let mut faults = Vec::new();
-        if !self.is_timed_from_start || self.assumes_no_transient_faults {
+        if !self.is_timed_with_faults() {
             return faults;
         }
         if self.is_lossy() {
@@ -408,8 +421,13 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
     /// The assumption about disks, unless no actor ever restarts.
     #[doc(hidden)]
     pub fn assumed_disks(&self) -> Option<&'static str> {
-        let restarts = self.model.max_crashes > 0 && !self.is_timed_from_start;
+        let restarts = self.model.max_crashes > 0 && self.has_early_steps();
         restarts.then_some(self.disks)
+    }
+
+    /// Whether actors take steps before stabilisation.
+    fn has_early_steps(&self) -> bool {
+        !self.is_timed_from_start || self.is_timed_with_faults()
     }
 
     pub(crate) fn is_lossy(&self) -> bool {
@@ -456,6 +474,9 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
     }
 
     fn stabilisations(&self, state: &State<A, H>, actions: &mut Vec<PhasedAction<Action<A>>>) {
+        if self.stabilises && self.is_timed_with_faults() && !self.init_states().contains(state) {
+            return;
+        }
         let down = crashed(&state.actors);
         let tolerant = self.liveness.iter().filter(|it| it.down.contains(&down));
         let clients = tolerant.map(|it| it.client.as_ref().map(|_| it.name));
@@ -530,6 +551,9 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         state.arrived.clear();
         (state.clocks.iter_mut())
             .for_each(|it| it.stabilise(self.is_timed_from_start, self.liveness.len()));
+        if self.is_timed_with_faults() {
+            state.actors.network = self.first_network();
+        }
         state.actors.network = match &state.actors.network {
             Network::Ordered(_) if loses_messages => Network::new_ordered([]),
             _ if loses_messages => Network::new_unordered_nonduplicating([]),
@@ -596,7 +620,7 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
             .into_iter()
             .filter(|it| self.is_within(it));
         let phased = within.map(|mut actors| {
-            if self.is_timed_from_start {
+            if !self.has_early_steps() {
                 actors.network = self.first_network();
             }
             let mut state = Self::unstable(actors);
@@ -621,9 +645,10 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
             return actions.extend(self.crashes(state));
         }
         let mut own = Vec::new();
-        if !self.is_timed_from_start {
+        if self.has_early_steps() {
             self.model.actions(&state.actors, &mut own);
         }
+        own.retain(|action| Self::is_in_time(state, action));
         let is_postponed = |it: &mut Action<A>| matches!(it, ActorModelAction::Timeout(_, timer) if self.is_postponed(timer));
         (own.extract_if(.., is_postponed)).for_each(|it| self.note(Mark::Postponed, &it));
         // Put drops last, because the web UIs keep this order and drops are the least interesting.
@@ -636,6 +661,7 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
         }
         actions.extend(others.into_iter().map(PhasedAction::Actors));
         self.stabilisations(state, actions);
+        actions.extend(self.early_waits(state));
         actions.extend(drops.into_iter().map(PhasedAction::Actors));
     }
 
@@ -643,6 +669,7 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
         let react = &mut |id, old: &_, action: &_| Rc::new(self.react(id, (old, &None), action));
         let mut next = Phased {
             actors: match &action {
+                PhasedAction::Actors(it) if !Self::is_in_time(state, it) => return None,
                 PhasedAction::Actors(it) if !state.is_stable => {
                     match self.unstable_step(state, it.clone()) {
                         Some(actors) => actors,
@@ -669,6 +696,12 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
                 }
                 self.stabilise(&mut next, loses_messages);
                 self.start_client(&mut next, client);
+                Self::drop_undeliverable(&mut next.actors);
+                if let (Some(ages), Some(cause)) = (state.ages(), Self::cause_of(&action, &next))
+                    && !ages.allows(&cause)
+                {
+                    return None;
+                }
             }
             PhasedAction::Actors(action) if !state.is_stable => {
                 (next.clocks.iter_mut())
@@ -688,6 +721,10 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
             PhasedAction::Timed { after, action } => {
                 next.clocks.as_mut()?.pass(after)?;
                 self.fire(&mut next, &action, react)?;
+            }
+            PhasedAction::Wait(time) if !state.is_stable => {
+                let ages = next.clocks.as_mut()?.ages.as_mut()?;
+                ages.wait(self.durations().ticks(time))?;
             }
             PhasedAction::Wait(time) => next.clocks.as_mut()?.pass(time)?,
         }

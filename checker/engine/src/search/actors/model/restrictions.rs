@@ -29,7 +29,7 @@ pub enum Mark {
     Outside,
     /// Removed by `postpone`.
     Postponed,
-    /// The timer was running at some point after stabilisation, whether or not it fired.
+    /// The timer was running after stabilisation, or is bounded and was running before it.
     Pending,
     /// The timer fired after stabilisation.
     TakenLater,
@@ -150,6 +150,41 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         links.map(|link| link.in_words(name)).collect()
     }
 
+    /// What the model assumes about its clocks before stabilisation. It has set `timers`.
+    fn timer_bounds_in_words(&self, timers: &[&A::Timer]) -> Vec<String> {
+        let mut lines = Vec::new();
+        if !self.has_ages() {
+            return lines;
+        }
+        let kinds = |is_it: fn(&Self, &A::Timer) -> bool| {
+            let own = timers.iter().filter(|timer| is_it(self, timer));
+            own.map(kind).unique().join(" or ")
+        };
+        if self.is_timed_with_faults() {
+            lines.push("every timer obeys its durations, and no actor pauses".to_owned());
+        } else {
+            if !self.timer_bounds.never_early.is_empty() {
+                lines.push(match kinds(Self::is_never_early) {
+                    own if own.is_empty() => "`never_early` selects no timer".to_owned(),
+                    own => format!("no {own} timer fires early"),
+                });
+            }
+            if !self.timer_bounds.never_late.is_empty() {
+                lines.push(match kinds(Self::is_never_late) {
+                    own if own.is_empty() => "`never_late` selects no timer".to_owned(),
+                    own => format!("an overdue {own} timer fires before its actor's other steps"),
+                });
+            }
+        }
+        let percent = (self.timer_bounds.drift * 100.0) as f32;
+        lines.push(if percent == 0.0 {
+            "clocks do not drift".to_owned()
+        } else {
+            format!("clocks drift by at most {percent}%")
+        });
+        lines
+    }
+
     /// The effects of the restrictions on all searches of this model so far.
     pub(crate) fn restrictions(&self) -> Restrictions {
         let timers = self
@@ -190,6 +225,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
                 own => format!("{name} start at stabilisation, so no {own} timer fires earlier"),
             });
         }
+        lines.extend(self.timer_bounds_in_words(&Vec::from_iter(timers.keys())));
         lines.extend(self.broken_links_in_words());
         let (earlier, later) = (
             Mark::Changed.bit() | Mark::Taken.bit(),

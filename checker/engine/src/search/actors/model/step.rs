@@ -189,6 +189,9 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             for (timer, span) in &effects.set {
                 (clocks.timers).insert((id, timer.clone()), self.durations().clock(*span));
             }
+            if let Some(action) = cause {
+                self.note_ages(clocks, (id, action), &effects.set);
+            }
         }
         if matches!(cause, Some(ActorModelAction::Crash(_))) {
             (actors.crashed[at], effects.has_changed) = (true, true);

@@ -5,8 +5,17 @@ use std::time::Duration;
 use stateright::actor::Id;
 
 use super::clocks::Stopwatch;
+use super::span::Ticks;
 use super::{PartialSynchrony, PhasedAction, State, crashed, running};
+use crate::search::actors::ages::Ages;
 use crate::search::actors::model::types::{Action, CheckableActor, History};
+
+/// The times at which a timer may fire. Before stabilisation, one end may be open.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Expiry {
+    pub earliest: Option<Duration>,
+    pub latest: Option<Duration>,
+}
 
 impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
     pub(in crate::search::actors) fn is_waiting(&self, state: &State<A, H>, index: usize) -> bool {
@@ -76,14 +85,22 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         deadline.is_some() && self.waited(state, property) > deadline
     }
 
-    /// When `action` occurs, measured from the moment at which the network stabilised. Returns
-    /// `None` for an action that carries no time.
+    /// When `action` occurs, measured from the start of its phase. Returns `None` for an action that
+    /// carries no time.
     #[doc(hidden)]
     pub fn time_of(
         &self,
         state: &State<A, H>,
         action: &PhasedAction<Action<A>>,
     ) -> Option<Duration> {
+        if let Some(ages) = state.ages() {
+            let now = self.durations().duration(ages.now()?);
+            return match action {
+                PhasedAction::Actors(_) => Some(now),
+                PhasedAction::Wait(time) => Some(now.saturating_add(*time)),
+                _ => None,
+            };
+        }
         let (PhasedAction::Timed { after, .. } | PhasedAction::Wait(after)) = action else {
             return None;
         };
@@ -91,18 +108,24 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         Some(now.saturating_add(*after))
     }
 
-    /// Lists each timer with its earliest and latest expiry time. Time counts from the global
-    /// stabilisation time (GST), and the list is empty before GST.
+    /// Lists each timer whose expiry is restricted. Time counts from the start of the phase.
     #[doc(hidden)]
-    pub fn expiries<'a>(
-        &'a self,
-        state: &'a State<A, H>,
-    ) -> impl Iterator<Item = (Id, &'a A::Timer, [Duration; 2])> {
-        let clocks = state.clocks.iter().filter(|_| state.is_stable);
-        clocks.flat_map(move |clocks| {
-            let at = move |left| clocks.stopwatch.now + left;
-            let timers = clocks.timers.iter();
-            timers.map(move |((id, timer), it)| (*id, timer, it.left.map(at)))
-        })
+    pub fn expiries<'a>(&self, state: &'a State<A, H>) -> Vec<(Id, &'a A::Timer, Expiry)> {
+        let mut all = Vec::new();
+        for (timer, set_at) in state.ages().into_iter().flat_map(Ages::starts) {
+            let after = |ticks: Ticks| self.durations().duration(set_at + u64::from(ticks));
+            let expiry = Expiry {
+                earliest: timer.limits.least.map(after),
+                latest: timer.limits.most.map(after),
+            };
+            all.push((timer.owner.into(), &timer.key, expiry));
+        }
+        if let Some(clocks) = state.clocks.as_ref().filter(|_| state.is_stable) {
+            for ((id, timer), clock) in &clocks.timers {
+                let [earliest, latest] = clock.left.map(|left| Some(clocks.stopwatch.now + left));
+                all.push((*id, timer, Expiry { earliest, latest }));
+            }
+        }
+        all
     }
 }

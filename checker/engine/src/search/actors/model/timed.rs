@@ -56,11 +56,22 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
                 _ => {}
             }
         }
-        let spans = ranges.into_iter().map(|(timer, range)| {
-            let span = (self.durations()).span(range, || format!("The timer {timer:?}"));
-            (timer.clone(), span)
-        });
-        spans.collect()
+        let with_span =
+            |(timer, range): (&A::Timer, _)| (timer.clone(), self.span_of(timer, range));
+        ranges.into_iter().map(with_span).collect()
+    }
+
+    /// The timers that a step of the actor `id` starts. Stateright discards their durations, so
+    /// this function runs the handler again.
+    pub(in crate::search::actors) fn timers_set_by(
+        &self,
+        before: &ActorModelState<A, H>,
+        id: Id,
+        action: &Action<A>,
+    ) -> SetTimers<A::Timer> {
+        let at = usize::from(id);
+        let own = (&*before.actor_states[at], &before.actor_storages[at]);
+        self.timers_in(&self.react(id, own, action).out)
     }
 
     /// Returns the timers of `actor` that are running in the state `after`, each with its clock.
@@ -97,6 +108,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
     pub(super) fn initial_clocks(&self, actors: &ActorModelState<A, H>) -> Clocks<A::Timer> {
         let mut clocks = Clocks {
             timers: BTreeMap::new(),
+            ages: None,
             client: None,
             stopwatch: Stopwatch::default(),
         };
@@ -105,6 +117,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             actor.on_start(index.into(), &None, &mut out);
             self.restart(&mut clocks, actors, index.into(), &self.timers_in(&out));
         }
+        clocks.ages = self.first_ages(&clocks);
         clocks
     }
 
@@ -121,8 +134,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         (clocks.timers).extend(own.into_iter().map(|(timer, it)| ((id, timer), it)));
     }
 
-    /// Updates the clocks for a step before stabilisation. Stateright has discarded the timers'
-    /// durations, so this function runs the handler again.
+    /// Updates the clocks for a step before stabilisation.
     pub(super) fn note_timers(
         &self,
         clocks: &mut Clocks<A::Timer>,
@@ -132,14 +144,9 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             clocks.timers.remove(&(*id, timer.clone()));
         }
         if let Some(id) = actor_of(action) {
-            let at = usize::from(id);
-            let own = (&*before.actor_states[at], &before.actor_storages[at]);
-            self.restart(
-                clocks,
-                after,
-                id,
-                &self.timers_in(&self.react(id, own, action).out),
-            );
+            let set = self.timers_set_by(before, id, action);
+            self.restart(clocks, after, id, &set);
+            self.note_ages(clocks, (id, action), &set);
         }
     }
 

@@ -105,6 +105,7 @@ impl<'a> Position<'a> {
         let actors = &self.state.actors;
         match action {
             _ if self.model.is_timed_from_start => false,
+            _ if !Synchrony::is_in_time(&self.state, action) => false,
             ActorModelAction::Deliver { dst, .. } => {
                 self.is_up(*dst)
                     && delivered(action).is_some_and(|it| network::offers(&actors.network, &it))
