@@ -69,6 +69,9 @@ pub struct Arguments {
     /// Use mutual TLS in Quorate and etcd, and also compare Quorate with its plain throughput.
     #[arg(long, conflicts_with = "failover")]
     pub tls: bool,
+    /// Let the Quorate under test read from leases.
+    #[arg(long, conflicts_with_all = ["failover", "plot", "protocols"])]
+    pub leases: bool,
     /// Set by `cargo bench`, but not by `cargo test`.
     #[arg(long, hide = true)]
     bench: bool,

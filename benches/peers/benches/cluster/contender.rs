@@ -57,7 +57,10 @@ impl Contender {
             Some(program) => program.clone(),
             None => quorate::build().await?,
         };
-        let plain = Quorate::find(quorate::UNDER_TEST, &program, false).await?;
+        let mut plain = Quorate::find(quorate::UNDER_TEST, &program, false).await?;
+        if arguments.leases {
+            plain.use_leases();
+        }
         let tls = arguments.tls.then(|| plain.with_tls());
         Ok([plain].into_iter().chain(tls).map(Self::Quorate).collect())
     }

@@ -24,6 +24,7 @@ pub struct Quorate {
     title: &'static str,
     program: PathBuf,
     has_tls: bool,
+    has_leases: bool,
 }
 
 impl Quorate {
@@ -35,6 +36,7 @@ impl Quorate {
             title,
             program: program.to_owned(),
             has_tls,
+            has_leases: false,
         })
     }
 
@@ -43,7 +45,13 @@ impl Quorate {
             title: self.title,
             program: self.program.clone(),
             has_tls: true,
+            has_leases: self.has_leases,
         }
+    }
+
+    pub fn use_leases(&mut self) {
+        println!("{} reads from leases", self.title);
+        self.has_leases = true;
     }
 
     pub fn name(&self) -> String {
@@ -62,6 +70,9 @@ impl Quorate {
         ];
         // Releases without TLS do not know this flag.
         flags.extend(self.has_tls.then(|| "--tls".to_owned()));
+        if self.has_leases {
+            flags.push("--reads=lease".to_owned());
+        }
         let mut rows = Vec::new();
         for row in self.bench(directory, &flags).await? {
             // Older releases do not report the longest wait.
