@@ -165,6 +165,8 @@ fn a_stray_message_is_named_on_every_network() {
         for check in [ModelCheck::new(model()), actors(model())] {
             assert_eq!(json!(check.check())["stray_messages"], message_to_id_2());
         }
+        let timed = actors(model()).partial_synchrony().timed_from_start();
+        assert_eq!(json!(timed.check())["stray_messages"], message_to_id_2());
     }
 }
 

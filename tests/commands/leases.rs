@@ -147,12 +147,12 @@ fn a_restore_keeps_or_changes_the_kind_of_reads() {
     let backup = cluster.path("backup");
     cluster.does(&format!("backup --to {}", backup.display()));
     for (flags, has_leases) in [
-        ("", true),
-        ("--reads round", false),
-        ("--protocol multi-paxos", false),
+        ("--nodes 1", true),
+        ("--nodes 1 --reads round", false),
+        ("--nodes 1 --protocol multi-paxos", false),
     ] {
         let restored = Cluster::new();
-        let mut restore = quorate(words(&format!("restore --nodes 1 --port 0 {flags}")));
+        let mut restore = quorate(words(&format!("restore --port 0 {flags}")));
         restore
             .arg("--from")
             .arg(&backup)

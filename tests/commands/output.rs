@@ -80,12 +80,12 @@ fn completions_into_a_closed_pipe_are_an_error_and_not_a_panic() {
 #[test]
 fn the_help_of_restore_omits_the_flags_of_other_protocols() {
     let [cluster, restore] = ["cluster", "restore"].map(|command| printed(&[command, "--help"]));
-    let flags = "--assume-synchronous --reads --replication --quorums --objects";
+    let flags = "--assume-synchronous --replication --quorums --objects";
     for flag in flags.split(' ') {
         assert!(cluster.contains(flag), "{cluster}");
         assert!(!restore.contains(flag), "{restore}");
     }
-    restore.assert_contains_all(&["raft or multi-paxos [", "--nodes"]);
+    restore.assert_contains_all(&["raft or multi-paxos [", "round or lease [", "--nodes"]);
 }
 
 #[test]

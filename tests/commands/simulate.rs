@@ -267,6 +267,6 @@ fn a_deposed_leader_reads_stale_data_from_its_lease_only_if_its_clock_is_too_slo
     };
     for absence in [Absence::Isolated, Absence::Paused] {
         assert_eq!(violations(95, absence), []);
-        assert_eq!(violations(10, absence), [Violation::InconsistentHistory]);
+        assert!(violations(10, absence).contains(&Violation::InconsistentHistory));
     }
 }

@@ -331,11 +331,11 @@ fn what_another_version_has_written_is_refused_and_says_which() {
 #[test]
 fn data_of_a_later_version_is_refused_with_both_versions() {
     let error = opened_after(|identity, _| {
-        identity.insert("format", &5_u64.to_le_bytes()[..]).unwrap();
+        identity.insert("format", &6_u64.to_le_bytes()[..]).unwrap();
     });
     error
         .to_string()
-        .assert_contains("format 5, but this program supports only 2 to 4");
+        .assert_contains("format 6, but this program supports only 2 to 5");
     let error = opened_after(|_, records| {
         records.insert((2, 0, 0), &[4, 1, 5, 1][..]).unwrap();
     });

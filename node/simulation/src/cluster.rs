@@ -374,7 +374,7 @@ impl Boot {
         self.node.has_run.set(true);
         triggers::count_on_crash(Event::CrashInStart, false);
         triggers::announce(self.node.id, Event::Started);
-        let records = Records::of::<P>(self.identity(&node.node.hello.protocol));
+        let records = Records::of::<P>(self.identity(node.node.hello.protocol_without_leases()));
         let node = node.map(|protocol, service| (protocol, Observed(service, observer, records)));
         Ok(node.run(self.stop.clone(), &Readiness::default()).await?)
     }

@@ -119,7 +119,8 @@ impl Hello {
         self.protocol.ends_with(WITH_LEASES)
     }
 
-    pub(super) fn protocol_without_leases(&self) -> &str {
+    /// The protocol's name as clients and stores know it.
+    pub fn protocol_without_leases(&self) -> &str {
         let name = self.protocol.strip_suffix(WITH_LEASES);
         name.unwrap_or(&self.protocol)
     }

@@ -10,8 +10,8 @@ use crate::properties::validate::steps;
 use crate::properties::{Exploration, NO_DEADLOCK, Parts, Property, Run};
 use crate::search::actors::erased::{Action, State, Synchrony};
 use crate::search::actors::{
-    DELIVERIES_END, Declined, Facts, NOT_REPLAYED, PhasedAction, Reduced, confirm, explore_timed,
-    explore_tuples, walk_actors, with_times, without_search,
+    DELIVERIES_END, Declined, Facts, NOT_REPLAYED, PhasedAction, Reduced, confirm, explore_aged,
+    explore_timed, explore_tuples, walk_actors, with_times, without_search,
 };
 use crate::search::arrivals::check_again;
 use crate::search::erased::{
@@ -155,6 +155,18 @@ impl Strategy {
                         true => Ok(explore_timed(parts, &check.scopes, settings)),
                         false => Err(Declined::new("no property depends on the durations")),
                     }
+                });
+            }
+            Self::Full
+                if task.phases().is_some_and(Synchrony::has_ages)
+                    && !properties.iter().any(|it| {
+                        it.condition.is_liveness() || it.condition.is_stays_reachable()
+                    }) =>
+            {
+                return task.on_actors(&|parts| {
+                    let exploration = explore_aged(parts, settings);
+                    let facts = Facts::default();
+                    Ok(Reduced { exploration, facts })
                 });
             }
             Self::Full => {

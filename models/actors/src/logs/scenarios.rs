@@ -25,7 +25,9 @@ pub fn bounds(name: Name, scenario: &Scenario) -> String {
     parts.push(format!("only server {leaders} may lead during faults"));
     if scenario.leases {
         let rounds = counted(scenario.reads, "round");
-        parts.push(format!("a leader reads by leases, and begins {rounds}"));
+        parts.push(format!(
+            "a leader reads by leases, and begins at most {rounds}"
+        ));
     } else if usize::from(scenario.reads) != scenario.scripts.concat().matches('r').count().max(1) {
         parts.push(format!(
             "a leader accepts {}",

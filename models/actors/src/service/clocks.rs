@@ -29,7 +29,7 @@ pub fn add_assumptions<L: Log, H: Record<L>>(
         .never_early(move |timer| early.is_never_early(timer))
         .never_late(move |timer| late.is_never_late(timer))
         .clock_drift(drift)
-        .postpone("the ends of the last promises", |timer| {
+        .postpone("expiries of the last promises", |timer| {
             *timer == Timer::LatePromise
         })
 }

@@ -361,7 +361,7 @@ fn hide_unless_of_keys(flag: Arg) -> Arg {
         "reads" => flag
             .hide_possible_values(true)
             .long_help(None)
-            .help("round, or lease for raft [default: as in --config or the store, else round]"),
+            .help("round or lease [default: as in --config or the store, else round]"),
         "assume_synchronous" | "replication" | "quorums" | "objects" => flag.hide(true),
         _ => flag,
     }

@@ -370,13 +370,13 @@ impl Default for ObjectSettings {
 /// The values of `--reads`.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
 pub(crate) enum ReadsFlag {
-    /// Raft: a majority confirms the leader for each read.
+    /// Raft: a majority confirms each read.
     Round,
-    /// Raft: the leader answers at once; stale if clocks drift by over 5%.
+    /// Raft: no round, but stale if clocks drift by over 5%.
     Lease,
     /// Primary-backup: only the primary serves reads.
     Primary,
-    /// Primary-backup: the node that the client contacts serves them.
+    /// Primary-backup: any node serves reads.
     Any,
 }
 

@@ -58,7 +58,7 @@ pub(crate) use ages::schedule::with_times;
 pub(crate) use confirmation::confirm;
 pub use confirmation::{Agreement, Comparison, Opinion};
 pub use erased::{Renumbering, RoundHints, Scopes};
-pub(crate) use full::{explore_actors, explore_timed};
+pub(crate) use full::{explore_actors, explore_aged, explore_timed};
 pub use guard::{Guard, Guarded, GuardedAction, GuardedState};
 pub use model::per_round::PerRound;
 pub use model::renaming::{IdPermutation, Renaming};

@@ -84,8 +84,26 @@ fn earliest_times(gaps: &[Gap], moments: usize) -> Option<Vec<i64>> {
     None
 }
 
+/// Postpones the steps of one time to the next such time wherever the gaps allow, which saves a wait.
+fn with_fewer_waits(mut times: Vec<i64>, gaps: &[Gap]) -> Vec<i64> {
+    for moment in (1..times.len()).rev() {
+        let own = times[moment - 1];
+        let next = times[moment];
+        if own == 0 || own == next {
+            continue;
+        }
+        let joined = Vec::from_iter(times.iter().map(|it| if *it == own { next } else { *it }));
+        let is_kept = |gap: &Gap| joined[gap.later] >= joined[gap.earlier] + gap.ticks;
+        if gaps.iter().all(is_kept) {
+            times = joined;
+        }
+    }
+    times
+}
+
 fn replayed(model: &Synchrony, run: &Run<Synchrony>) -> Option<Run<Synchrony>> {
-    let times = earliest_times(&gaps(model, run), run.steps.len() + 1)?;
+    let gaps = gaps(model, run);
+    let times = with_fewer_waits(earliest_times(&gaps, run.steps.len() + 1)?, &gaps);
     let exact = model.with_exact_ages();
     let mut own = Run::<Synchrony>::of(exact.init_states().pop()?);
     let mut lengths = vec![0];
@@ -107,7 +125,7 @@ fn replayed(model: &Synchrony, run: &Run<Synchrony>) -> Option<Run<Synchrony>> {
     Some(own)
 }
 
-/// The steps of `run`, each as early as the bounded timers allow, with the waits between them.
+/// The steps of `run`, at times that the bounded timers allow, with the waits between them.
 ///
 /// # Panics
 ///

@@ -3,6 +3,7 @@
 //!
 //! The module `stepper` adapts an `ActorModel` to the generic breadth-first search, using interned
 //! states. The module `timed` checks liveness with timer durations, from every reachable state.
+//! The module `aged` checks safety if some timers are never early or never late.
 
 use stateright::actor::{ActorModel, ActorModelState};
 
@@ -14,10 +15,12 @@ use crate::search::explore::explore_with;
 use crate::search::model_stepper::explore_with_visitor;
 use crate::search::strays::Visitor;
 
+mod aged;
 mod stepper;
 mod ticks;
 mod timed;
 
+pub(crate) use aged::explore_aged;
 use stepper::ActorStepper;
 pub(crate) use ticks::explore_by_ticks;
 pub(crate) use timed::explore_timed;

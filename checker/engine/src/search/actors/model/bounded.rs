@@ -34,6 +34,17 @@ impl<S, T> Phased<S, T> {
     pub(in crate::search::actors) fn ages(&self) -> Option<&Ages<T>> {
         self.clocks.as_ref()?.ages.as_ref()
     }
+
+    pub(in crate::search::actors) fn with_ages(&self, ages: Option<Ages<T>>) -> Self
+    where
+        Self: Clone,
+    {
+        let mut state = self.clone();
+        if let Some(clocks) = &mut state.clocks {
+            clocks.ages = ages;
+        }
+        state
+    }
 }
 
 /// A loss has no cause, because no actor takes part in it.
