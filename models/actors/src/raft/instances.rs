@@ -215,6 +215,9 @@ fn leases() -> WithClients<Size> {
 
 fn with_leases() -> Instances {
     let one_leader = || leases().owners(&[1]);
+    // The lease must not depend on this setting, which may differ between nodes.
+    let mut impatient = leases();
+    impatient.log.settings.election_milliseconds = 100;
     let safe = Sentence::holds(
         "With leases, replies are linearizable despite any delays and pauses, if \
          clocks drift by at most 5%.",
@@ -224,7 +227,7 @@ fn with_leases() -> Instances {
         search(
             "leases",
             "a leader gets a read after its lease, and after its successor's write",
-            leases(),
+            impatient,
         )
         .taking(3.5),
         search(
