@@ -258,7 +258,10 @@ fn stale_votes_of_a_deposed_leader_do_not_count_as_excess_traffic() {
 #[test]
 fn a_deposed_leader_reads_stale_data_from_its_lease_only_if_its_clock_is_too_slow() {
     let violations = |percent, absence| {
-        let run = harness::read_at_deposed_leader(percent, absence);
+        let run = async move {
+            let end = harness::read_at_deposed_leader(percent, absence).await;
+            assert!(end.is_some(), "the run has ended before its last read");
+        };
         Vec::from_iter(
             harness::simulate(0, Defects::default(), run)
                 .violations
@@ -267,6 +270,10 @@ fn a_deposed_leader_reads_stale_data_from_its_lease_only_if_its_clock_is_too_slo
     };
     for absence in [Absence::Isolated, Absence::Paused] {
         assert_eq!(violations(95, absence), []);
-        assert!(violations(10, absence).contains(&Violation::InconsistentHistory));
+        // The deposed leader also begins a backup, which lacks its successor's write.
+        assert_eq!(
+            violations(10, absence),
+            [Violation::LostWrite, Violation::InconsistentHistory]
+        );
     }
 }
