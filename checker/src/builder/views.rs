@@ -14,12 +14,12 @@ use super::choices::RunDescription;
 use crate::properties::{DETERMINISTIC, NO_DEADLOCK, Run, SYMMETRIC};
 use crate::reports::actors::ActorView;
 use crate::reports::shown::Fact;
-use crate::search::actors::erased::{Split, State};
+use crate::search::actors::erased::Split;
 use crate::search::actors::{CheckableActor, Clause, Running};
 use crate::search::erased::{ErasedModel, ErasedState};
 
-/// These methods take effect once the check has called `partial_synchrony` or `guarded`. They are public for
-/// `quorate-actors`, and may change in any release.
+/// The `show_` methods take effect once the check has called `partial_synchrony` or `guarded`. All are public
+/// for `quorate-actors`, and may change in any release.
 #[doc(hidden)]
 impl<A, C, H> ModelCheck<ActorModel<A, C, H>>
 where
@@ -62,7 +62,7 @@ where
             let histories = states.iter().map(|(_, history)| revealed(*history));
             let (last, _) = states.last().expect("a run has a state");
             let actors = last.iter().enumerate();
-            let actors = actors.map(|(id, state)| (Id::from(id), revealed(*state)));
+            let actors = actors.filter_map(|(id, it)| Some((Id::from(id), it.downcast_ref()?)));
             describe(&actors.collect_vec(), &histories.collect_vec())
         };
         self.choices.run_descriptions.push((name, Arc::new(erased)));
@@ -90,10 +90,9 @@ impl Describer<'_> {
         let mut described = last_first.map(|state| self.check.describe_violation(name, state));
         let mut lines = described.find(|it| !it.is_empty()).unwrap_or_default();
         lines.extend(self.check.blame(name, run.last(), self.view.names()));
-        if run.last().as_any().is::<State>() || self.check.guarded.is_some() {
-            let states = run.states().filter_map(|state| self.check.split(state));
-            let states = states.collect_vec();
-            for (_, describe) in self.run_descriptions.iter().filter(|it| it.0 == name) {
+        for (_, describe) in self.run_descriptions.iter().filter(|it| it.0 == name) {
+            let states: Option<Vec<_>> = run.states().map(|it| self.check.split(it)).collect();
+            if let Some(states) = states {
                 lines.extend(describe(&states));
             }
         }

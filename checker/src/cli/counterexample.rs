@@ -3,9 +3,7 @@
 use super::verdict::{explanation, kind};
 use crate::reports::actors::CRASHED_MEMORY;
 use crate::reports::facts::listed;
-use crate::reports::report::{
-    ASSERTION_FAILS, ASSERTION_MESSAGE, Outcome, PropertyReport, Report, RunReport,
-};
+use crate::reports::report::{Outcome, PropertyReport, Report, RunReport};
 
 const OUTLINED: &str = "Repeated steps, and messages that change no state, are left out. \
                         --format json has every step.";
@@ -30,14 +28,9 @@ pub fn narration(run: &RunReport, reason: &[String], form: Form) -> Vec<String> 
         Form::Outline => run.outline(),
         Form::Steps | Form::FinalState => run.actions(),
     };
-    if form == Form::FinalState {
-        if reason.iter().any(|line| line == ASSERTION_FAILS) {
-            lines.extend(last_effects(run));
-        }
-        // The reason of an infinite run lists the states that stay.
-        if run.cycle.is_none() {
-            lines.extend(listed("Final state:", [run.final_state()]));
-        }
+    // The reason of an infinite run lists the states that stay.
+    if form == Form::FinalState && run.cycle.is_none() {
+        lines.extend(listed("Final state:", [run.final_state()]));
     }
     lines.extend_from_slice(reason);
     match form {
@@ -48,13 +41,6 @@ pub fn narration(run: &RunReport, reason: &[String], form: Form) -> Vec<String> 
         }
     }
     lines
-}
-
-/// The effects of a run's last step, which are what an assertion has read.
-fn last_effects(run: &RunReport) -> Vec<String> {
-    let events = run.steps.last().into_iter().flat_map(|step| &step.events);
-    let effects = events.filter(|event| !event.contains(ASSERTION_MESSAGE));
-    effects.map(|event| format!("       {event}")).collect()
 }
 
 /// The shortest form that explains the verdict on `property`.

@@ -4,13 +4,14 @@ use console::style;
 use itertools::Itertools;
 
 use super::counterexample::{Form, PrintedRuns, first_shown, narration, usual_form};
-use super::layout::{json, paragraph, print, wrap};
+use super::layout::{count, json, paragraph, print, wrap};
 use super::program::CommandLine;
 use super::subcommand::Verb;
 use super::verdict::{NOTHING_CHECKED, explanation, kind, search_line, verdict};
 use crate::families::built::{IN_FLIGHT, Label};
 use crate::families::instances::DEFAULT;
 use crate::properties::Strength;
+use crate::reports::address::RUN_STEPS_MAX;
 use crate::reports::report::{
     DECLARED, Outcome, PropertyReport, Report, RunReport, SAME_STATES, SAME_WORST_CASES,
     StrayMessage,
@@ -268,6 +269,15 @@ impl Printed<'_> {
         let Some(address) = &property.address else {
             return;
         };
+        let steps = (property.counterexample.as_ref()).map_or(0, |run| run.steps.len());
+        if steps > RUN_STEPS_MAX {
+            return paragraph(&format!(
+                "  The Explorer opens at most {} steps, and this run has {}. --format json has \
+                 all of them.",
+                count(RUN_STEPS_MAX),
+                count(steps)
+            ));
+        }
         let selection = &self.label.selection;
         let command = self.line.command_for(Verb::Explore, selection);
         print(&format!("  Explore: {command} --quorate"));

@@ -8,7 +8,7 @@ use super::conclusion::{self, FAILED, MISSED};
 use super::invocation::Invocation;
 use super::layout::{count, counted, json, paragraph, print};
 use super::program::{CommandLine, Format};
-use super::progress::Watch;
+use super::progress::{Watch, print_between};
 use super::report::{
     Printed, detail, item, json_of, print_heading, print_stray_messages, safety_in_words,
 };
@@ -114,9 +114,11 @@ impl Simulation {
             ..limits.clone()
         };
         // Ctrl-C may end the program while it shrinks the run, so the seed is printed first.
-        let announce = |seed| {
+        let announce = |property: &str, seed: Option<u64>| {
             interrupt::note_violation();
-            tell!("Seed {seed} has found a violation.");
+            let walk = seed.map_or("A walk".to_owned(), |seed| format!("Seed {seed}"));
+            let title = self.label.presentation.title(property);
+            print_between(|| tell!("{walk} has found a violation of “{title}”."));
         };
         let tally = walks::take(self.entry, &self.label.selection, &settings, &announce);
         watch.finish();

@@ -14,8 +14,8 @@ use crate::reports::summaries::UsageError;
 use crate::search::{Settings, Walks};
 
 /// Takes the walks of `settings`, until a violation, the last seed or a limit. Apart from those
-/// limits, the result does not depend on the threads. If each seed draws a model, `on_violation` gets
-/// the seed of a violating walk before that walk is shrunk.
+/// limits, the result does not depend on the threads. Before a walk is shrunk, `on_violation` gets
+/// the name of the property that it violates, and its seed if each seed draws a model.
 ///
 /// # Errors
 ///
@@ -24,12 +24,20 @@ pub fn take(
     entry: &dyn Entry,
     selection: &Selection,
     settings: &Settings<'_>,
-    on_violation: &(dyn Fn(u64) + Sync),
+    on_violation: &(dyn Fn(&str, Option<u64>) + Sync),
 ) -> Result<Tally, UsageError> {
     let begun = Instant::now();
     let built = entry.build(selection, Purpose::Simulate)?;
     if !built.label.walking.draws {
-        let report = built.report(settings);
+        let announce = |property, is_expected_to_hold| {
+            if is_expected_to_hold {
+                on_violation(property, None);
+            }
+        };
+        let report = built.report(&Settings {
+            violations: Some(&announce),
+            ..settings.clone()
+        });
         return Ok(Tally::of(built.label, report));
     }
     let drawing = Drawing {
@@ -75,7 +83,7 @@ struct Drawing<'a> {
     entry: &'a dyn Entry,
     selection: &'a Selection,
     settings: &'a Settings<'a>,
-    on_violation: &'a (dyn Fn(u64) + Sync),
+    on_violation: &'a (dyn Fn(&str, Option<u64>) + Sync),
     begun: Instant,
     /// The least seed that has found a violation. Later walks need not begin.
     first_violation: AtomicU64,
@@ -92,9 +100,9 @@ impl Drawing<'_> {
         if is_over && seed != all.first_seed {
             return Ok(None);
         }
-        let note_phase = |phase: &str| {
-            if phase.starts_with("shrinking") {
-                self.note_violation(seed);
+        let announce = |property, is_expected_to_hold| {
+            if is_expected_to_hold && self.is_first_violation(seed) {
+                (self.on_violation)(property, Some(seed));
             }
         };
         let settings = Settings {
@@ -103,23 +111,18 @@ impl Drawing<'_> {
             threads: 1,
             time_max,
             progress: None,
-            phases: Some(&note_phase),
+            violations: Some(&announce),
             ..all.clone()
         };
         let drawn = self.selection.with(&format!("--walk {seed}"));
         let built = self.entry.build(&drawn, Purpose::Simulate)?;
         let report = built.report(&settings);
-        let tally = Tally::of(built.label, report);
-        if tally.has_violation() {
-            self.note_violation(seed);
-        }
-        Ok(Some(tally))
+        Ok(Some(Tally::of(built.label, report)))
     }
 
-    fn note_violation(&self, seed: u64) {
-        if self.first_violation.fetch_min(seed, Ordering::Relaxed) > seed {
-            (self.on_violation)(seed);
-        }
+    /// Notes a violation, and returns whether no seed up to this one is known to have another.
+    fn is_first_violation(&self, seed: u64) -> bool {
+        self.first_violation.fetch_min(seed, Ordering::Relaxed) > seed
     }
 
     fn show_progress(&self, tally: &Tally) {

@@ -56,7 +56,7 @@ use super::served_model::Exhibition;
 use super::stateright_page::{Plain, Verdicts, files};
 use crate::families::entry::{Entry, find};
 use crate::families::selection::{Selection, query_value};
-use crate::reports::address::RunNumbers;
+use crate::reports::address::{RUN_STEPS_MAX, RunNumbers};
 use crate::reports::open_model::Opened;
 use crate::reports::report::json_line;
 use crate::reports::shown::Colours;
@@ -70,8 +70,6 @@ const WIDTH: u16 = 900;
 const OPEN_MAX: usize = 64;
 /// The maximum number of steps for `/api/play`.
 const STEPS_MAX: usize = 1000;
-/// The maximum length of a run in a request. It admits the 4,000 steps of a random walk.
-const RUN_STEPS_MAX: usize = 5000;
 /// A run of this length is admitted under any memory limit, so that counterexamples open.
 const RUN_STEPS_ALWAYS: usize = 1000;
 /// Roughly the memory that a response needs for each step of a run of Raft.

@@ -14,6 +14,9 @@ use crate::search::panics::panic_message;
 /// The Explorer's default host and port.
 pub const DEFAULT_ADDRESS: &str = "127.0.0.1:3000";
 
+/// The Explorer refuses a run with more steps.
+pub(crate) const RUN_STEPS_MAX: usize = 5000;
+
 /// Returns the Explorer's URL for `run`. `address` is the Explorer's `HOST:PORT`.
 ///
 /// # Panics

@@ -5,7 +5,9 @@ use std::collections::HashSet;
 use itertools::Itertools;
 
 /// A run with at most this many steps is shown in full.
-const WHOLE_MAX: usize = 100;
+const WHOLE_MAX: usize = 20;
+/// So is a cycle with at most this many, although it often repeats the steps before it.
+const WHOLE_CYCLE_MAX: usize = 20;
 /// Fewer repeated steps in a row are shown, because a line about them would save little.
 const FOLDED_MIN: usize = 3;
 
@@ -16,6 +18,11 @@ pub(super) fn repeated_steps(steps: &[(&String, &[String])], cycle: Option<usize
         return vec![false; steps.len()];
     }
     let mut is_repeated = repetitions(steps, cycle);
+    if let Some(begins) = cycle
+        && steps.len() - begins <= WHOLE_CYCLE_MAX
+    {
+        is_repeated[begins..].fill(false);
+    }
     for stretch in is_repeated.chunk_by_mut(|one, other| one == other) {
         if stretch.len() < FOLDED_MIN {
             stretch.fill(false);

@@ -31,14 +31,6 @@ pub const SAME_STATES: &str = "Stateright and Quorate reach the same states";
 #[doc(hidden)]
 pub const SAME_WORST_CASES: &str = "Stateright and Quorate find the same worst cases";
 
-/// The reason of a violated assertion on each step.
-#[doc(hidden)]
-pub const ASSERTION_FAILS: &str = "The last step violates this assertion.";
-
-/// Begins the message with which an actor reports a violated assertion to the history.
-#[doc(hidden)]
-pub const ASSERTION_MESSAGE: &str = "a violation of";
-
 /// The verdicts on the assumptions of a search with subsumption, and of one that also merges states.
 const SUBSUMES: &str = "no guard or invariant depends on a message's absence";
 const MERGES: &str = "merged states only prove invariants";

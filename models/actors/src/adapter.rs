@@ -23,7 +23,7 @@ use quorate::timing::{Durations, Timeouts, checked_durations};
 use serde::{Deserialize, Serialize};
 use stateright::actor::{Actor, Envelope, Id, Out};
 
-use crate::assertions::{Assertions, HAS_RECORDS, Observation, REBUILDS, Step};
+use crate::assertions::{Assertions, HAS_RECORDS, Observation, REBUILDS, Step, Violation};
 
 pub(crate) mod code;
 pub(crate) mod disk;
@@ -66,6 +66,8 @@ pub struct Node<P: Protocol> {
     /// Set if records and messages pass through the codec, as they do in a `Deployment`.
     pub(crate) checks: Option<ValueChecks<P>>,
     pub(crate) assertions: Assertions<P>,
+    /// The disk until the process has written to it.
+    first_disk: Option<P::Durable>,
 }
 
 trait Settings<P: Protocol>:
@@ -146,12 +148,20 @@ impl<P: Protocol + Clone> Node<P> {
             bug: Bug::none(),
             checks: None,
             assertions: Assertions::new(),
+            first_disk: None,
         };
         (0..)
             .map(ProcessId)
             .take(protocol.processes())
             .map(node)
             .collect()
+    }
+
+    /// Lets the process begin with the disk of an earlier run, in place of an empty one.
+    #[doc(hidden)]
+    pub fn starting_from(mut self, disk: P::Durable) -> Self {
+        self.first_disk = Some(disk);
+        self
     }
 
     /// Runs one step of the process. The step's disk writes become durable immediately.
@@ -193,7 +203,8 @@ impl<P: Protocol + Clone> Node<P> {
 
     /// The first input of a process whose disk has `saved`.
     fn start(&self, saved: &Option<P::Durable>, out: &mut Out<Self>) -> Input<P> {
-        let recovered = saved.as_ref().map(|disk| self.read_checkpoint(disk, out));
+        let saved = saved.as_ref().or(self.first_disk.as_ref());
+        let recovered = saved.map(|disk| self.read_checkpoint(disk, out));
         let mut recovered = recovered.unwrap_or_default();
         if let Some(rewrite) = self.bug.recovered {
             rewrite(self.me, &mut recovered);
@@ -213,7 +224,11 @@ impl<P: Protocol + Clone> Node<P> {
         if !self.assertions.contains(REBUILDS) {
             assert_eq!(recovered, *disk, "a checkpoint does not rebuild the disk");
         } else if recovered != *disk {
-            self.report(REBUILDS, out);
+            let description = format!(
+                "restarts from a checkpoint with the records {records:?}.\nThey give \
+                 {recovered:?}, but the disk has {disk:?}."
+            );
+            self.report(REBUILDS, &description, out);
         }
         recovered
     }
@@ -224,12 +239,18 @@ impl<P: Protocol + Clone> Node<P> {
         if !self.assertions.contains(HAS_RECORDS) && !self.bug.disk_may_diverge {
             assert_eq!(*disk, expected, "a record is missing");
         } else if self.assertions.contains(HAS_RECORDS) && *disk != expected {
-            self.report(HAS_RECORDS, out);
+            let description = format!(
+                "has no record left to sync.\nIts disk has {disk:?}, but it takes \
+                 {expected:?} to be durable."
+            );
+            self.report(HAS_RECORDS, &description, out);
         }
     }
 
-    fn report(&self, assertion: &'static str, out: &mut Out<Self>) {
-        let observation = Message::Observation(Observation::Violated(assertion));
+    /// `description` continues the process's name.
+    fn report(&self, assertion: &'static str, description: &str, out: &mut Out<Self>) {
+        let violation = Violation::new(assertion, format!("{} {description}", self.name()));
+        let observation = Message::Observation(Observation::Violated(violation));
         out.send(client(&self.protocol), observation);
     }
 
@@ -422,7 +443,9 @@ impl<P: Protocol + Clone> Outside<P> for Commands<'_, P> {
         let step = Step::new(self.node.me, &*self.before, input, effects, after);
         let client = client(&self.node.protocol);
         let report = |it| self.out.send(client, Message::Observation(it));
-        self.node.assertions.observe_step(&step, report);
+        self.node
+            .assertions
+            .observe_step(&self.node.protocol, &step, report);
         // Only a report of durability leads to a further call, and copying a state takes long.
         let asks = |effect: &Effect<P>| matches!(effect, Effect::ReportDurable(_));
         if matches!(input, Input::Durable(_)) || effects.iter().any(asks) {

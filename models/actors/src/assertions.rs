@@ -17,11 +17,13 @@ use std::sync::Arc;
 
 use derive_where::derive_where;
 use quorate::protocol::{Effect, HoldBack, Input, ProcessId, Protocol};
-use quorate_checker::report::{ASSERTION_FAILS, ASSERTION_MESSAGE};
 use quorate_checker::{CheckableActor, ModelCheck};
 use stateright::actor::ActorModel;
 
 pub mod leaders;
+mod violation;
+
+pub use violation::Violation;
 
 /// The adapter's own assertions, which it evaluates between steps. Without them, it panics instead,
 /// and the search must find the panic's run without its reductions.
@@ -137,10 +139,16 @@ impl<P: Protocol> Assertions<P> {
     }
 
     /// Calls `report` for each assertion that `step` violates, and each demanded event that it has.
-    pub(crate) fn observe_step(&self, step: &Step<'_, P>, mut report: impl FnMut(Observation)) {
+    pub(crate) fn observe_step(
+        &self,
+        protocol: &P,
+        step: &Step<'_, P>,
+        mut report: impl FnMut(Observation),
+    ) {
         for (name, holds) in self.iter() {
             if !holds(step) {
-                report(Observation::Violated(name));
+                let violation = Violation::of_step(name, protocol, step, holds);
+                report(Observation::Violated(violation));
             }
         }
         for occurrence in &self.demanded {
@@ -191,11 +199,15 @@ impl<P: Protocol> Assertions<P> {
         for (name, _) in self.iter() {
             check = check
                 .invariant(name, |it| {
-                    it.history(move |history| {
-                        !observations(history).contains(&Observation::Violated(name))
-                    })
+                    it.history(move |history| violation(observations(history), name).is_none())
                 })
-                .describe_violation(name, |_| vec![ASSERTION_FAILS.to_owned()]);
+                .describe_run(name, move |_, histories| {
+                    let mut all = histories.iter().enumerate();
+                    let first = all.find_map(|(step, history)| {
+                        Some(violation(observations(history), name)?.describe(step))
+                    });
+                    first.unwrap_or_default()
+                });
         }
         if self.demanded.is_empty() {
             return check;
@@ -210,6 +222,15 @@ impl<P: Protocol> Assertions<P> {
     }
 }
 
+fn violation(observations: &Observations, name: &str) -> Option<Violation> {
+    observations
+        .iter()
+        .find_map(|observation| match observation {
+            Observation::Violated(violation) if violation.assertion() == name => Some(*violation),
+            _ => None,
+        })
+}
+
 impl<P: Protocol> Debug for Assertions<P> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_list()
@@ -222,8 +243,8 @@ impl<P: Protocol> Debug for Assertions<P> {
 #[derive(Clone, Copy, Eq, Hash, Ord, PartialEq, PartialOrd)]
 #[non_exhaustive]
 pub enum Observation {
-    /// The step has violated the assertion of this name.
-    Violated(&'static str),
+    /// The step has violated an assertion.
+    Violated(Violation),
     /// The step has this event, which a witness demands.
     Occurred(&'static str),
 }
@@ -231,7 +252,7 @@ pub enum Observation {
 impl Debug for Observation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Violated(name) => write!(f, "{ASSERTION_MESSAGE} “{name}”"),
+            Self::Violated(it) => write!(f, "a violation of “{}”", it.assertion()),
             Self::Occurred(name) => write!(f, "the event “{name}”"),
         }
     }

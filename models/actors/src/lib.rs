@@ -63,6 +63,8 @@ pub mod assertions;
 #[doc(hidden)]
 pub mod command;
 #[doc(hidden)]
+pub mod driver;
+#[doc(hidden)]
 pub mod family;
 pub mod faults;
 pub mod guard;

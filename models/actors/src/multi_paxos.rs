@@ -53,6 +53,7 @@ mod instances;
 #[doc(hidden)]
 pub mod mutants;
 mod parameters;
+mod split;
 #[doc(hidden)]
 pub mod view;
 
@@ -63,6 +64,7 @@ pub use family::MultiPaxosFamily;
 pub use hints::is_spent;
 use hints::with_hints;
 pub use parameters::Size;
+pub use split::SecondBatch;
 
 /// The protocol that the nodes run. Its state machine, `Register`, keeps every applied command.
 pub type MultiPaxos = paxos::MultiPaxos<Register, &'static dyn Rules>;
@@ -82,18 +84,27 @@ pub fn model(
     size: Size,
     code: Code<MultiPaxos, dyn Rules>,
 ) -> ActorModel<Node<MultiPaxos>, (), History> {
-    let protocol = paxos::MultiPaxos::new(size.servers.into(), limits(size));
-    let protocol = protocol.expect("there is a server").by_rules(code.rules);
-    let protocol = size.settings.apply_to_multi_paxos(protocol);
+    let protocol = |limits| {
+        let protocol = paxos::MultiPaxos::new(size.servers.into(), limits);
+        let protocol = protocol.expect("there is a server").by_rules(code.rules);
+        size.settings.apply_to_multi_paxos(protocol)
+    };
     let requests = requests(size).into_iter();
     let admits = if size.one_batch {
         batch::admits
     } else {
         admits
     };
-    let nodes = code.planted(Node::all(&protocol, admits, size.settings));
+    let (nodes, history) = match size.split_batch {
+        Some(second) => second.prefix(size, protocol),
+        None => (
+            Node::all(&protocol(limits(size)), admits, size.settings),
+            History::default(),
+        ),
+    };
+    let nodes = code.planted(nodes);
     let network = Network::new_unordered_duplicating(envelopes(&nodes, requests));
-    ActorModel::new((), History::default())
+    ActorModel::new((), history)
         .actors(nodes)
         .init_network(network)
         .lossy_network(LossyNetwork::Yes)
@@ -163,7 +174,7 @@ fn safety(mut check: Unphased, size: Size) -> Unphased {
             it.some_actor(has_adopted, |has, _| *has)
         });
     }
-    batch::add_witness(check, size)
+    split::add_witness(batch::add_witness(check, size), size)
 }
 
 /// What must happen after stabilisation, and by when. A client repeats `new_requests` from then on.
@@ -195,6 +206,11 @@ fn bounds(mut check: Phased, size: Size) -> Phased {
     check = check.bound(move |server| {
         size.any_ballots || target_ballot(server, size) <= size.ballots.into()
     });
+    if size.split_batch.is_some() {
+        // Only the last ballot follows the one that splits the batch.
+        check = check
+            .bound(move |server| !(4..size.ballots.into()).contains(&target_ballot(server, size)));
+    }
     if size.servers >= 5 {
         // Assume FIFO links after stabilisation. Otherwise there are too many delivery orders.
         check = check.ordered_links();
@@ -270,6 +286,8 @@ fn requests(size: Size) -> Vec<(ProcessId, Request<Register>)> {
     let mut requests = Vec::from_iter((1..=size.commands).map(propose));
     if size.one_batch && size.commands > 1 {
         requests = vec![propose(1), batch::request(size)];
+    } else if size.split_batch.is_some() {
+        requests.clear();
     }
     let owners = (0..size.servers.min(size.ballots).into()).map(ProcessId);
     owners.cycle().zip(requests).collect()
@@ -349,7 +367,10 @@ fn goals(size: Size) -> [&'static str; 2] {
 
 /// The command that the client proposes after stabilisation.
 fn new_command(size: Size) -> u8 {
-    size.commands.wrapping_add(1)
+    match size.split_batch {
+        Some(_) => u8::MAX,
+        None => size.commands.wrapping_add(1),
+    }
 }
 
 /// The time within which the servers must agree on a log after the network stabilises. It allows

@@ -106,7 +106,7 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
     let mut model = model(size, code);
     assertions.attach(&mut model.actors);
 
-    let check = safety(with_explanations(model), size);
+    let check = safety(with_explanations(model, size), size);
     let check = assertions.add_to(check, Chosen::observations);
     let check = check.partial_synchrony().with_durations();
     let check = liveness(check, size);

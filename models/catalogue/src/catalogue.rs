@@ -1,5 +1,6 @@
 //! Lists the models that the command line offers.
 
+use quorate_actors::driver::DriverFamily;
 use quorate_checker::entry::{Entry, UsageError, find};
 
 use crate::ledger::LedgerFamily;
@@ -19,6 +20,7 @@ pub static MODELS: &[&dyn Entry] = &[
     &PAXOS,
     &RAFT,
     &MULTI_PAXOS,
+    &DriverFamily,
     &ThreePhaseCommitFamily,
     &RosterFamily,
     &RegistersFamily,

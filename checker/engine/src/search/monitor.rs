@@ -71,14 +71,6 @@ impl<'a> Monitor<'a> {
         self.count(0);
     }
 
-    /// Like [`Self::enter`], but tells the listener at once.
-    pub(crate) fn announce_phase(&self, progress: Progress, phase: String) {
-        if let Some(note) = self.settings.phases {
-            note(&phase);
-        }
-        self.enter(progress, phase);
-    }
-
     /// Adds `states` to the count of states that the search has generated but does not store. Then
     /// reports progress, if a report is due.
     pub(crate) fn count(&self, states: usize) {

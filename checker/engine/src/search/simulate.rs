@@ -13,13 +13,14 @@
 //! A counterexample is shrunk by delta debugging (A. Zeller, R. Hildebrandt: Simplifying and
 //! Isolating Failure-Inducing Input, IEEE TSE 28(2), 2002).
 
+use std::cell::Cell;
 use std::hash::{BuildHasher, Hash, Hasher};
 use std::mem::discriminant;
 use std::ops::Deref;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use derive_where::derive_where;
 use fastrand::Rng;
@@ -42,8 +43,9 @@ use crate::properties::{
 const PREFERENCE: u64 = 6;
 /// The number of steps between two checks of the memory limit. This affects only speed.
 const LIMITS_EVERY: usize = 1 << 12;
-/// The time limit for shrinking a run. This affects only the length of a counterexample.
-pub(crate) const SMALLER_WITHIN: Duration = Duration::from_secs(20);
+/// Shrinking ends once its attempts have taken this many steps. This affects only the length of a
+/// counterexample.
+pub(crate) const SHRINKING_STEPS_MAX: usize = 500_000;
 
 /// Takes random walks, and checks each state and step. If `settings.stop_at` names a property, stops
 /// at its first example or counterexample. Otherwise stops at the first unexpected violation.
@@ -448,6 +450,7 @@ where
 
     fn run(&self, property: &Property<M>, mut walk: Walk<M>) -> Run<M> {
         if !property.condition.witness_is_example() {
+            self.settings.announce(property.name, property.expected);
             self.make_smaller(property, &mut walk);
         }
         let run = self.shows(property, &walk.initial, walk.actions.iter());
@@ -461,11 +464,11 @@ where
         run
     }
 
-    /// Shrinks `walk`, a counterexample to `property`, by removing unnecessary actions. Stops at a
-    /// time limit.
+    /// Shrinks `walk`, a counterexample to `property`, by removing unnecessary actions. Returns
+    /// early at a limit.
     fn make_smaller(&self, property: &Property<M>, walk: &mut Walk<M>) {
-        let begin = Instant::now();
-        let is_stopped = || begin.elapsed() > SMALLER_WITHIN || self.monitor.is_cancelled();
+        let effort = Cell::new(0);
+        let is_stopped = || effort.get() > SHRINKING_STEPS_MAX || self.monitor.is_cancelled();
         let mut part = walk.actions.len().div_ceil(2);
         while part > 0 {
             let (mut at, mut is_smaller) = (0, false);
@@ -477,7 +480,8 @@ where
                 let fewer = walk.actions[..at]
                     .iter()
                     .chain(&walk.actions[rest..])
-                    .take_while(|_| !self.monitor.is_cancelled());
+                    .take_while(|_| !self.monitor.is_cancelled())
+                    .inspect(|_| effort.update(|steps| steps + 1));
                 // Reject the shorter run if it reaches a state in which the model panics.
                 let shows = AssertUnwindSafe(|| self.shows(property, &walk.initial, fewer));
                 match catch_unwind(shows).unwrap_or(None) {

@@ -107,7 +107,7 @@ impl Builder<'_> {
     ) {
         let (lane, mark, text) = match action {
             Action::Stabilise(..) => return self.stabilise(number, next),
-            Action::Wait => return,
+            Action::Wait | Action::HeldBack(..) => return,
             Action::EndDuplicates => (0, None, "duplicates end".to_owned()),
             Action::Partition(apart) => {
                 let names = apart.iter().map(|id| actor_name(self.names, *id));
@@ -177,6 +177,7 @@ impl Builder<'_> {
                 }
             }
             Action::Timeout(..)
+            | Action::HeldBack(..)
             | Action::Choose(..)
             | Action::Stabilise(..)
             | Action::Partition(_)

@@ -127,6 +127,8 @@ pub enum Action {
     Deliver(Envelope),
     Drop(Envelope),
     Timeout(usize, Text),
+    /// A timer expires while `due` holds it back, so it only begins again.
+    HeldBack(usize, Text),
     Crash(usize),
     Recover(usize),
     /// An actor makes a random choice. The fields are the actor, the name that it gave the choice
@@ -169,6 +171,7 @@ impl Action {
         match *self {
             Self::Deliver(Envelope { to: id, .. })
             | Self::Timeout(id, _)
+            | Self::HeldBack(id, _)
             | Self::Crash(id)
             | Self::Recover(id)
             | Self::Choose(id, ..) => Some(id),
@@ -389,6 +392,7 @@ pub(super) struct Reader<M: Model> {
     /// Returns `None` for an untimed action.
     pub time: fn(&M, &M::State, &M::Action) -> Option<Duration>,
     pub is_overdue: fn(&M, &M::State, &str) -> bool,
+    pub is_held_back: fn(&M, &M::State, &M::Action) -> bool,
     /// Whether the link from the first actor to the second delivers nothing in this state.
     pub is_broken: fn(&M, &M::State, usize, usize) -> bool,
     /// The same, for the states after stabilisation.
@@ -407,6 +411,7 @@ impl<M: Model> Reader<M> {
             action,
             time: |_, _, _| None,
             is_overdue: |_, _, _| false,
+            is_held_back: |_, _, _| false,
             is_broken: |_, _, _, _| false,
             breaks: |_, _, _| false,
             scope: |_, _, _| Scope::Inside,
@@ -421,6 +426,9 @@ impl<M: Model> Reader<M> {
                 if (self.is_broken)(model, state, envelope.from, envelope.to) =>
             {
                 Action::Drop(envelope)
+            }
+            Action::Timeout(id, timer) if (self.is_held_back)(model, state, action) => {
+                Action::HeldBack(id, timer)
             }
             other => other,
         }

@@ -227,6 +227,9 @@ impl ActorView<ErasedModel> {
                 is_overdue: |model, state, name| {
                     Synchrony::is_overdue(model.revealed(), state.revealed(), name)
                 },
+                is_held_back: |model, state, action| {
+                    Synchrony::is_held_back(model.revealed(), state.revealed(), action.revealed())
+                },
                 is_broken: |model, state, from, to| {
                     state.revealed::<erased::State>().is_stable()
                         && model
@@ -324,6 +327,7 @@ impl Narrator {
                 )
             }
             Action::Timeout(id, timer) => format!("{}'s timer {timer} fires", name(id)),
+            Action::HeldBack(id, timer) => format!("{}'s timer {timer} is held back", name(id)),
             Action::Crash(id) => format!("{} crashes", name(id)),
             Action::Recover(id) => format!("{} recovers", name(id)),
             Action::Choose(id, key, option) if option.is_unit() => {
@@ -551,7 +555,7 @@ impl<M: Checkable> Shows<M> for ActorView<M> {
             process: action.actor(),
             kind: match action {
                 Action::Deliver(_) => ActionKind::Delivery,
-                Action::Timeout(..) | Action::Wait => ActionKind::Timer,
+                Action::Timeout(..) | Action::HeldBack(..) | Action::Wait => ActionKind::Timer,
                 Action::Drop(_)
                 | Action::Crash(_)
                 | Action::Recover(_)
@@ -628,6 +632,7 @@ impl<M: Checkable> Shows<M> for ActorView<M> {
             Action::Crash(_) => Some(Intervention::Crash),
             Action::Recover(_) => Some(Intervention::Recover),
             Action::Timeout(..)
+            | Action::HeldBack(..)
             | Action::Choose(..)
             | Action::Stabilise(..)
             | Action::Partition(_)

@@ -5,6 +5,7 @@
 use std::process::ExitCode;
 
 use crate::FAMILIES;
+use crate::driver::DriverFamily;
 
 mod program;
 mod spawn;
@@ -26,6 +27,6 @@ pub fn increment(number: u8) -> u8 {
 pub fn main() -> ExitCode {
     let about = "Checks Stateright actor models of two-phase commit, Paxos, Raft and Multi-Paxos \
                  for safety and liveness";
-    let line = program::command_line(about, FAMILIES);
+    let line = program::command_line(about, FAMILIES, &[&DriverFamily]);
     line.run_with_overflow_checks(&[quorate::increment, increment], std::env::args_os())
 }

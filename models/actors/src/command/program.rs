@@ -7,11 +7,14 @@ use quorate_checker::entry::Entry;
 
 use super::spawn::{SpawnCommand, Spawnable};
 
+/// `others` are the models that `spawn` cannot run.
 pub fn command_line(
     about: &'static str,
     entries: &'static [&'static dyn Spawnable],
+    others: &[&'static dyn Entry],
 ) -> CommandLine {
     let models = entries.iter().map(|&entry| entry as &dyn Entry);
+    let models = models.chain(others.iter().copied());
     let spawn: &dyn AddedCommand = Box::leak(Box::new(SpawnCommand { entries }));
     CommandLine {
         name: name().leak(),

@@ -123,7 +123,7 @@ impl Variant {
         };
         let heading = entry.presentation().heading.unwrap_or_default();
         let about = format!("{heading}: checks it for safety and liveness");
-        let line = command_line(about.leak(), vec![entry].leak());
+        let line = command_line(about.leak(), vec![entry].leak(), &[]);
         line.run(arguments.into_iter().map(Into::into))
     }
 

@@ -1,6 +1,6 @@
 //! The invariant that no server of Raft or Multi-Paxos raises an [`Alarm`].
 //!
-//! An alarm stops a node permanently. No model rolls a disk back, so each alarm would be false.
+//! An alarm stops a node permanently. Unless a model rolls a disk back, each alarm is false.
 
 use quorate::replicated_log::Alarm;
 use stateright::actor::Id;

@@ -77,6 +77,10 @@ pub struct Clients {
     #[arg(long)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub stranger: bool,
+    /// Let server 1 begin with this many entries that it has failed to replicate
+    #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u8).range(1..=16))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stale_entries: Option<u8>,
     /// Deliver a keep-alive while entries or a snapshot are arriving, as on a slow link
     #[arg(long)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -89,6 +93,14 @@ pub struct Clients {
     #[arg(long, value_name = "SERVER")]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub absent: Option<u8>,
+    /// Let this server restart from any earlier state of its disk, and check the alarms
+    #[arg(long, value_name = "SERVER")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rolled_back: Option<u8>,
+    /// How many commands a leader's log may have, for --rolled-back
+    #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u8).range(1..))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub log_commands: Option<u8>,
 }
 
 impl Clients {
@@ -119,10 +131,13 @@ impl Clients {
         }
         scenario.then_voters = self.then_voters.unwrap_or_default();
         scenario.live = self.live;
+        scenario.log_commands = self.log_commands;
+        scenario.rolled_back = self.rolled_back;
         scenario.lag = self.lag.unwrap_or(scenario.lag);
         scenario.invalid_changes = self.invalid_changes;
         scenario.batches = self.batches;
         scenario.stranger = self.stranger;
+        scenario.stale_entries = self.stale_entries;
         scenario.keep_alives = self.keep_alives;
         scenario.late_messages = self.late_messages;
         scenario.reads = self.reads.unwrap_or(scenario.reads);

@@ -105,6 +105,7 @@ where
     fn validate(parameters: &Parameters<M>) -> Result<(), String> {
         let size = parameters.size();
         size.log.bounds().validate()?;
+        size.log.validate()?;
         if let Some(drawn) = size.drawn {
             draw::<M>(size.walk, drawn).map_err(|error| error.to_string())?;
         } else if let Some((_, scenario)) = size.scenario() {

@@ -6,7 +6,7 @@ use super::{LogSize, WithClients, scenario};
 use crate::family::Parameters;
 use crate::family::instances::{InstanceOf, by, named, search};
 use crate::faults::LostWrites;
-use crate::service::Name::{Eviction, Reads, Retries, Snapshots, Transfer};
+use crate::service::Name::{Eviction, Reads, Retries, Snapshots, Transfer, Writes};
 
 /// An instance of the log whose size has the type `S`.
 pub type LogInstance<S> = InstanceOf<WithClients<S>>;
@@ -55,6 +55,14 @@ pub fn two_reads<S: LogSize>() -> LogInstance<S> {
         "two-reads",
         "a response to the first read's round must not confirm the second",
         scenario(Reads).clients(&["rwr"]),
+    )
+}
+
+pub fn leads_again<S: LogSize>() -> LogInstance<S> {
+    search(
+        "leads-again",
+        "a leader that is elected again gets the responses to its earlier entry and read",
+        scenario(Reads).servers(2).clients(&["wr"]).owners(&[1, 1]),
     )
 }
 
@@ -129,6 +137,16 @@ pub fn two_snapshots<S: LogSize>() -> LogInstance<S> {
     )
 }
 
+pub fn conflicting_snapshot<S: LogSize>() -> LogInstance<S> {
+    let mut size = scenario(Snapshots).clients(&["wr"]).compacting(&[2]);
+    size.clients.stale_entries = Some(3);
+    search(
+        "conflicting-snapshot",
+        "a deposed leader with a longer, conflicting log gets a snapshot",
+        size,
+    )
+}
+
 pub fn unsynced_snapshots<S: LogSize>() -> LogInstance<S> {
     search(
         "unsynced-snapshots",
@@ -171,6 +189,28 @@ pub fn late_messages<S: LogSize>() -> LogInstance<S> {
         size,
     )
     .showing(Sentence::holds(sentence).further())
+}
+
+pub fn rollbacks<S: LogSize>() -> Vec<LogInstance<S>> {
+    let rolled_back = || scenario(Writes).clients(&["ww"]).rolled_back(3);
+    let mut with_election = rolled_back().owners(&[1, 2]);
+    with_election.clients.log_commands = Some(1);
+    Sentence::holds("If a disk is rolled back, a server stops once it has proof of that.")
+        .further()
+        .shown_by([
+            search(
+                "rollback",
+                "a follower restarts from an earlier disk, and is reminded of an entry",
+                rolled_back(),
+            )
+            .taking(0.1),
+            search(
+                "rollback-and-election",
+                "that follower elects a leader that lacks a committed entry",
+                with_election,
+            )
+            .taking(0.6),
+        ])
 }
 
 /// One and two servers with the nodes' options and lost writes.

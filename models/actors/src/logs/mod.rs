@@ -14,6 +14,7 @@ pub mod office;
 mod parameters;
 pub mod renumber;
 mod scenarios;
+pub mod waits;
 
 pub use bounds::Bounds;
 pub use family::{LogFamily, LogModel, Mutants};

@@ -27,11 +27,12 @@ const HONOURED: [&str; 7] = [
 ];
 
 /// What to do instead of a refused parameter.
-const ADVICE: [(&str, &str); 9] = [
+const ADVICE: [(&str, &str); 10] = [
     ("commands", "use --clients"),
     ("entries", "--clients and --copies bound its logs"),
     ("slots", "--clients and --copies bound its logs"),
     ("one_batch", "use --batches"),
+    ("split_batch", "use --batches"),
     ("rounds", "sorting a run by rounds would hide stale reads"),
     ("any_terms", "use --terms"),
     ("any_ballots", "use --ballots"),
@@ -52,6 +53,16 @@ pub trait LogSize: Args + Copy + Default + Serialize + 'static {
 
     /// The size in words, such as "3 servers, 2 terms, 1 command".
     fn in_words(&self) -> String;
+
+    /// Checks the parameters that only this log has.
+    fn validate(&self) -> Result<(), String> {
+        Ok(())
+    }
+
+    /// Whether the size still makes sense with fewer servers, rounds and commands.
+    fn can_shrink(&self) -> bool {
+        true
+    }
 
     /// The restrictions that the checker cannot see.
     fn assumptions(&self) -> Vec<String> {
@@ -156,6 +167,11 @@ impl<S: LogSize> WithClients<S> {
 
     pub fn absent(mut self, server: u8) -> Self {
         self.clients.absent = Some(server);
+        self
+    }
+
+    pub fn rolled_back(mut self, server: u8) -> Self {
+        self.clients.rolled_back = Some(server);
         self
     }
 
@@ -294,12 +310,15 @@ impl<S: LogSize> ModelSize for WithClients<S> {
     }
 
     fn can_lose_writes(&self) -> bool {
-        !self.log.bounds().is_any
+        !self.log.bounds().is_any && self.clients.rolled_back.is_none()
     }
 
     fn smaller(&self, is_variant: bool) -> Vec<Self> {
+        if self.clients.rolled_back.is_some() {
+            return Vec::new();
+        }
         // Scenarios use no symmetry.
-        if self.clients.scenario.is_some() {
+        if self.clients.scenario.is_some() || !self.log.can_shrink() {
             return vec![self.clone()];
         }
         let shorten = |smaller: &mut Bounds| self.log.shorten_logs(smaller);

@@ -78,6 +78,22 @@ pub fn bounds(name: Name, scenario: &Scenario) -> String {
             parts.push(format!("server {absent} is down during faults"));
         }
     }
+    if let Some(count) = scenario.stale_entries {
+        parts.push(format!(
+            "server 1 has failed to replicate {count} of its entries"
+        ));
+    }
+    if let Some(count) = scenario.log_commands {
+        parts.push(format!(
+            "a leader's log has at most {}",
+            counted(count, "command")
+        ));
+    }
+    if let Some(server) = scenario.rolled_back {
+        parts.push(format!(
+            "server {server} may restart from any earlier state of its disk"
+        ));
+    }
     if scenario.keep_alives {
         parts.push("keep-alives precede long messages".to_owned());
     }
@@ -131,6 +147,9 @@ pub fn assumptions(scenario: &Scenario, term: &str) -> Vec<String> {
         counted(scenario.reads, "read"),
         scenario.copies,
     ));
+    if scenario.rolled_back.is_some() {
+        lines.push("no server restarts, except from a rolled-back disk".to_owned());
+    }
     if scenario.leases {
         lines.push("a leader also accepts each read that its lease answers".to_owned());
     }

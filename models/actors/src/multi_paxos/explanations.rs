@@ -5,7 +5,8 @@ use std::fmt::Debug;
 use itertools::Itertools;
 use quorate_actors::adapter::{Node, names};
 use quorate_actors::alarms::{self, NO_ALARM};
-use quorate_checker::ModelCheck;
+use quorate_actors::logs::waits;
+use quorate_checker::{ModelCheck, Running};
 use stateright::actor::ActorModel;
 
 use super::{
@@ -63,15 +64,29 @@ pub(super) fn with_explanations(
             alarms::describe(servers, |server| server.alarm)
         })
         .describe_violation(settles, move |running| {
-            office(size).describe(running, "ballot", |leader, server| {
+            let lines = office(size).describe(running, "ballot", |leader, server| {
                 let lack = "has not committed the leader's whole log in the leader's ballot";
                 (!is_level(leader, server)).then_some(lack)
-            })
+            });
+            with_waits(lines, running)
         })
         .describe_violation(applies, move |running| {
-            office(size).describe(running, "ballot", |_, server| {
+            let lines = office(size).describe(running, "ballot", |_, server| {
                 let has_applied = server.applied.machine.0.contains(&new_command(size));
                 (!has_applied).then_some("has not applied the new command")
-            })
+            });
+            with_waits(lines, running)
         })
+}
+
+/// Adds what each server waits for, unless there are no `lines`, because the goal holds.
+fn with_waits(mut lines: Vec<String>, running: &Running<'_, Node<MultiPaxos>>) -> Vec<String> {
+    if !lines.is_empty() {
+        lines.extend(
+            running
+                .iter()
+                .filter_map(|(id, it)| waits::in_multi_paxos(*id, it)),
+        );
+    }
+    lines
 }

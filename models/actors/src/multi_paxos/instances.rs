@@ -13,7 +13,7 @@ use quorate_actors::service::Name::{Reads, Snapshots};
 use quorate_actors::service::{self, Versioned};
 use quorate_checker::instances::{Method, Sentence, Tier};
 
-use super::Size;
+use super::{SecondBatch, Size};
 
 type Instances = Vec<LogInstance<Size>>;
 
@@ -23,6 +23,7 @@ pub static ALL: LazyLock<Instances> = LazyLock::new(|| {
         summary(),
         with_clients(),
         as_in_the_paper(),
+        split_batches(),
         as_deployed(),
         pairs(
             &features::all::<service::MultiPaxos<Versioned>>(),
@@ -139,6 +140,7 @@ fn with_clients() -> Instances {
         shared::LINEARIZABLE.shown_by([
             shared::reads().taking(11.0),
             shared::two_reads().taking(5.1),
+            shared::leads_again().taking(0.1),
             shared::two_writers().taking(0.3),
             shared::retries().taking(1.7),
             search(
@@ -154,6 +156,7 @@ fn with_clients() -> Instances {
             shared::new_session().taking(1.2),
             shared::snapshots().taking(3.9),
             shared::two_snapshots().taking(0.1),
+            shared::conflicting_snapshot().taking(0.9),
             shared::unsynced_snapshots().taking(1.0),
             shared::transfer().taking(0.6),
         ]),
@@ -207,6 +210,53 @@ fn as_in_the_paper() -> Instances {
             },
         )
         .taking(0.7),
+    ])
+}
+
+/// Server 1 campaigns in ballot 4, and server 2 in ballot 5.
+fn split_batches() -> Instances {
+    let split = |second, ballots| Size {
+        split_batch: Some(second),
+        ballots,
+        slots: Some(2),
+        rounds: true,
+        ..Size::default()
+    };
+    let sentence = "It is safe if an acceptor votes for only a part of a batch.";
+    Sentence::holds(sentence).further().shown_by([
+        alone(
+            "split-chosen-votes",
+            "a candidate has a new vote and a stale one, under a chosen batch",
+            split(SecondBatch::Chosen, 4),
+        )
+        .taking(0.4),
+        alone(
+            "split-unchosen-votes",
+            "a candidate has a chosen vote and a stale one, under another batch",
+            split(SecondBatch::Unchosen, 4),
+        )
+        .taking(0.9),
+        alone(
+            "split-chosen-promise",
+            "a promise has a new vote and a stale one, against a chosen batch",
+            split(SecondBatch::Chosen, 5),
+        )
+        .taking(0.4),
+        alone(
+            "split-unchosen-promise",
+            "a promise has a chosen vote and a stale one, against another batch",
+            split(SecondBatch::Unchosen, 5),
+        )
+        .taking(0.9),
+        alone(
+            "split-accepts",
+            "the assertions cover an Accept that has a part of a batch",
+            Size {
+                rounds: false,
+                ..split(SecondBatch::Unchosen, 3)
+            },
+        )
+        .taking(0.1),
     ])
 }
 
@@ -268,6 +318,7 @@ fn as_deployed() -> Instances {
             .taking(0.1),
         ]),
         shared::few_servers(),
+        shared::rollbacks(),
         shared::broken_links(Size {
             ballots: 2,
             commands: 0,

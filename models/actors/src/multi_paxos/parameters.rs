@@ -10,6 +10,8 @@ use quorate_actors::logs::{Bounds, LogSize};
 use quorate_actors::settings::LogSettings;
 use serde::Serialize;
 
+use super::split::SecondBatch;
+
 /// The size of the model.
 #[derive(Clone, Copy, Debug, Parser, Serialize)]
 #[non_exhaustive]
@@ -27,6 +29,10 @@ pub struct Size {
     #[arg(long)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub one_batch: bool,
+    /// Begin after servers 1 and 2 have each proposed a batch, which server 3 then sends in parts
+    #[arg(long, value_name = "SECOND")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub split_batch: Option<SecondBatch>,
     /// Maximum length of a log; only safety is checked
     #[arg(long, value_parser = clap::value_parser!(u8).range(1..))]
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -102,7 +108,10 @@ impl LogSize for Size {
         if let Some(slots) = self.slots {
             words += &format!(", {}", counted(slots, "slot"));
         }
-        words += &format!(", {}", counted(self.commands, "command"));
+        words += &match self.split_batch {
+            Some(_) => ", 2 batches that a later leader splits".to_owned(),
+            None => format!(", {}", counted(self.commands, "command")),
+        };
         if self.one_batch {
             words += ", all but the first in one request";
         }
@@ -112,7 +121,27 @@ impl LogSize for Size {
         words + &bounds.options() + &bounds.faults()
     }
 
+    fn validate(&self) -> Result<(), String> {
+        let has_usual_commands = self.commands == Self::default().commands && !self.one_batch;
+        let has_room = self.ballots >= 3 && self.slots != Some(1) && !self.any_ballots;
+        if self.split_batch.is_some() && !(self.servers == 3 && has_usual_commands && has_room) {
+            return Err(
+                "--split-batch has its own commands, and needs 3 servers, at least 2 \
+                        slots, and --ballots of at least 3"
+                    .to_owned(),
+            );
+        }
+        Ok(())
+    }
+
+    fn can_shrink(&self) -> bool {
+        self.split_batch.is_none()
+    }
+
     fn assumptions(&self) -> Vec<String> {
+        if let Some(second) = self.split_batch {
+            return vec![second.assumption()];
+        }
         let batch = "server 2 gets all commands but the first in one request";
         Vec::from_iter(self.one_batch.then(|| batch.to_owned()))
     }

@@ -6,7 +6,8 @@ use itertools::Itertools;
 use quorate::raft::{Log, Term};
 use quorate_actors::adapter::{Node, names};
 use quorate_actors::alarms::{self, NO_ALARM};
-use quorate_checker::ModelCheck;
+use quorate_actors::logs::waits;
+use quorate_checker::{ModelCheck, Running};
 use stateright::actor::{ActorModel, Id};
 
 use super::{History, Raft, Size, Unphased, goals, is_level, leader, new_command, office};
@@ -126,15 +127,29 @@ pub(super) fn with_explanations(
             alarms::describe(servers, |server| server.alarm)
         })
         .describe_violation(settles, move |running| {
-            office(size).describe(running, "term", |leader, server| {
+            let lines = office(size).describe(running, "term", |leader, server| {
                 let lack = "has not committed the leader's whole log in the leader's term";
                 (!is_level(leader, server)).then_some(lack)
-            })
+            });
+            with_waits(lines, running)
         })
         .describe_violation(applies, move |running| {
-            office(size).describe(running, "term", |_, server| {
+            let lines = office(size).describe(running, "term", |_, server| {
                 let has_applied = server.applied.machine.0.contains(&new_command(size));
                 (!has_applied).then_some("has not applied the new command")
-            })
+            });
+            with_waits(lines, running)
         })
+}
+
+/// Adds what each server waits for, unless there are no `lines`, because the goal holds.
+fn with_waits(mut lines: Vec<String>, running: &Running<'_, Node<Raft>>) -> Vec<String> {
+    if !lines.is_empty() {
+        lines.extend(
+            running
+                .iter()
+                .filter_map(|(id, it)| waits::in_raft(*id, it)),
+        );
+    }
+    lines
 }

@@ -144,12 +144,7 @@ fn with_clients() -> Instances {
         shared::LINEARIZABLE.shown_by([
             shared::reads().taking(2.7),
             shared::two_reads().taking(6.4),
-            search(
-                "leads-again",
-                "a leader gets a response to a round of its earlier term",
-                scenario(Reads).servers(2).clients(&["r"]).owners(&[1, 1]),
-            )
-            .taking(0.1),
+            shared::leads_again().taking(0.1),
             shared::two_writers().taking(0.6),
             shared::retries().taking(0.7),
             shared::late_retries().taking(0.3),
@@ -168,6 +163,7 @@ fn with_clients() -> Instances {
                     .early_timers(),
             )
             .taking(0.2),
+            shared::conflicting_snapshot().taking(0.5),
             shared::unsynced_snapshots().taking(1.3),
             shared::transfer().taking(0.2),
         ]),
@@ -399,6 +395,7 @@ fn as_deployed() -> Instances {
             .taking(0.1),
         ]),
         shared::few_servers(),
+        shared::rollbacks(),
         Sentence::holds("It is safe and live if 2 servers write each commit to their disks.")
             .further()
             .shown_by([alone(

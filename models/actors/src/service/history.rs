@@ -15,6 +15,7 @@ use stateright::semantics::{ConsistencyTester, LinearizabilityTester};
 use super::client::addressee;
 use super::logs::Log;
 use super::machine::{Machine, Operation, Output, Reply, Request, Specification};
+use super::rollbacks::Losses;
 use super::state::Message;
 use super::tickets::owner;
 
@@ -57,6 +58,7 @@ pub struct History<L: Log> {
     pub(super) calls: BTreeMap<Ticket, Call<L::Machine>>,
     log: L::History,
     observations: Observations,
+    pub(super) losses: Losses,
 }
 
 /// A client's request, and its outcome so far.
@@ -120,6 +122,7 @@ impl<L: Log> Record<L> for History<L> {
             calls: BTreeMap::new(),
             log: L::first_history(),
             observations: Observations::new(),
+            losses: Losses::default(),
         }
     }
 
@@ -157,6 +160,10 @@ impl<L: Log> Record<L> for History<L> {
                 next.observations.insert(*observation);
                 Some(next)
             }
+            Message::Rollback(event) => Some(Self {
+                losses: self.losses.after(*event)?,
+                ..self.clone()
+            }),
             Message::Report(output) => Some(Self {
                 log: L::record(&self.log, sent.src, output)?,
                 ..self.clone()
@@ -190,7 +197,8 @@ impl<L: Log> Record<L> for History<L> {
         if self.calls.is_empty() {
             return vec!["No client has sent a request.".to_owned()];
         }
-        let mut lines = vec!["The clients' history:".to_owned()];
+        let mut lines = Vec::from_iter(self.losses.describe());
+        lines.push("The clients' history:".to_owned());
         for (ticket, call) in &self.calls {
             let mut line = format!("  client {}, request {ticket}", owner(*ticket));
             if !call.after.is_empty() {

@@ -4,7 +4,7 @@ use std::fmt::{self, Display};
 use std::time::Duration;
 
 use quorate::protocol::{ProcessId, ProcessSet};
-use quorate::replicated_log::{Membership, Stage};
+use quorate::replicated_log::{Index, Membership, Stage};
 use quorate_actors::settings::CLIENT_RETRY;
 use quorate_checker::{Liveness, ModelCheck, Running};
 
@@ -46,7 +46,7 @@ pub fn add_goals<L: Log, H: Record<L>>(check: Check<L, H>, scenario: &Scenario) 
     let down = if scenario.is_cut_off(FIRST_LEADER) {
         0
     } else {
-        scenario.minority()
+        scenario.minority().min(scenario.crashes_max())
     };
     for goal in goals {
         check = check.liveness(
@@ -105,10 +105,21 @@ fn is_ready<L: Log>(running: &Running<'_, Participant<L>>, scenario: &Scenario) 
 enum Unstable {
     NotRunning,
     NoLeader,
+    Commits(ProcessId),
     ChangesMembers(ProcessId),
     Transfers(ProcessId),
     IsRemoved(ProcessId),
-    Lags(ProcessId),
+    Lags(Lag),
+}
+
+/// How far a member has come.
+struct Lag {
+    member: ProcessId,
+    has_other_term: bool,
+    acknowledged: Index,
+    committed: Index,
+    /// The end of the leader's log.
+    last: Index,
 }
 
 /// The leader whose whole log every running member has acknowledged and applied, unless a transfer
@@ -134,6 +145,9 @@ fn stable_leader<'a, L: Log>(
     let (leader, role) = leaders
         .max_by_key(|(it, _)| it.term)
         .ok_or(Unstable::NoLeader)?;
+    if leader.commit < leader.last {
+        return Err(Unstable::Commits(leader.id));
+    }
     let membership = leader
         .membership_at(leader.last)
         .unwrap_or(Membership::new(scenario.first_voters()));
@@ -152,10 +166,16 @@ fn stable_leader<'a, L: Log>(
         .iter()
         .filter(|it| membership.servers().contains(it.id))
     {
-        let has_acknowledged =
-            member.id == leader.id || role.progress[member.id].matched == leader.last;
-        if member.term != leader.term || member.commit != leader.last || !has_acknowledged {
-            return Err(Unstable::Lags(member.id));
+        let lag = Lag {
+            member: member.id,
+            has_other_term: member.term != leader.term,
+            acknowledged: role.progress[member.id].matched,
+            committed: member.commit,
+            last: leader.last,
+        };
+        let has_acknowledged = member.id == leader.id || lag.acknowledged == lag.last;
+        if lag.has_other_term || lag.committed != lag.last || !has_acknowledged {
+            return Err(Unstable::Lags(lag));
         }
     }
     Ok(leader.clone())
@@ -169,16 +189,37 @@ impl Display for Unstable {
             Self::ChangesMembers(id) => (id, "leads, but its membership change has not ended"),
             Self::Transfers(id) => (id, "leads, but its transfer of leadership has not ended"),
             Self::IsRemoved(id) => (id, "leads, although it is no member"),
-            Self::Lags(id) => (
-                id,
-                "has not acknowledged and applied the leader's whole log",
-            ),
+            Self::Commits(id) => (id, "leads, but has not committed its whole log"),
+            Self::Lags(lag) => return lag.fmt(f),
         };
         write!(f, "Server {} {what}.", server.index() + 1)
     }
 }
 
-/// Names the clients that still wait, and what keeps the servers from being stable.
+impl Display for Lag {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (server, last) = (self.member.index() + 1, self.last);
+        if self.has_other_term {
+            write!(f, "The leader waits for server {server} to follow it.")
+        } else if self.acknowledged != last {
+            write!(
+                f,
+                "The leader waits for server {server} to acknowledge entry {last}. It has an \
+                 acknowledgement up to entry {}.",
+                self.acknowledged
+            )
+        } else {
+            write!(
+                f,
+                "Server {server} waits to hear that entry {last} is committed. It has committed \
+                 up to entry {}.",
+                self.committed
+            )
+        }
+    }
+}
+
+/// Names the clients that still wait, what keeps the servers from being stable, and what they wait for.
 fn describe_wait<L: Log>(
     running: &Running<'_, Participant<L>>,
     scenario: &Scenario,
@@ -188,11 +229,12 @@ fn describe_wait<L: Log>(
         let number = usize::from(*id) + 1 - scenario.all_servers();
         lines.push(format!("Client {number} is {state:?}."));
     }
-    lines.extend(
-        stable_leader(running, scenario)
-            .err()
-            .map(|it| it.to_string()),
-    );
+    if let Err(cause) = stable_leader(running, scenario) {
+        lines.push(cause.to_string());
+        for (id, state) in running {
+            lines.extend(state.protocol().and_then(|it| L::describe_wait(*id, it)));
+        }
+    }
     lines
 }
 

@@ -6,10 +6,11 @@ use std::hash::Hash;
 use std::panic::RefUnwindSafe;
 
 use quorate::protocol::{ProcessId, Protocol};
-use quorate::replicated_log::{Alarm, Index, Position, Term, Timer};
+use quorate::replicated_log::{self, Alarm, Entries, Index, Position, Term, Timer};
 use quorate::timing::Timeouts;
 use quorate::{multi_paxos, raft};
 use quorate_actors::assertions::Assertions;
+use quorate_actors::logs::waits;
 use quorate_actors::shown;
 use quorate_actors::{multi_paxos as paxos_model, raft as raft_model};
 use quorate_checker::shown::Fact;
@@ -76,6 +77,15 @@ pub trait Log:
 
     /// The alarm that has stopped the server, if any.
     fn alarm(state: &Self::State) -> Option<Alarm>;
+
+    /// A sentence that says what the server `id` waits for, if anything.
+    fn describe_wait(id: Id, state: &Self::State) -> Option<String>;
+
+    /// The term of a leader's reminder, and the entry whose acknowledgement it recalls.
+    fn reminder(message: &Self::Message) -> Option<(Term, Position)>;
+
+    /// The entries that a leader sends in `message`, each with the leader's term and its index.
+    fn sent_entries(message: &Self::Message) -> Vec<(Position, &Entry<Self::Machine>)>;
 
     /// Whether a server ignores a message in this state and in all later ones.
     fn is_spent(state: &Self::State, message: &Self::Message) -> bool;
@@ -191,6 +201,29 @@ impl<M: Machine> Log for Raft<M> {
         state.alarm
     }
 
+    fn describe_wait(id: Id, state: &Self::State) -> Option<String> {
+        waits::in_raft(id, state)
+    }
+
+    fn reminder(message: &Self::Message) -> Option<(Term, Position)> {
+        match *message {
+            raft::Message::Reminder { term, acknowledged } => Some((term, acknowledged)),
+            _ => None,
+        }
+    }
+
+    fn sent_entries(message: &Self::Message) -> Vec<(Position, &Entry<M>)> {
+        match message {
+            raft::Message::AppendEntries {
+                term,
+                previous,
+                entries,
+                ..
+            } => numbered(*term, previous.index, entries),
+            _ => Vec::new(),
+        }
+    }
+
     fn is_spent(state: &Self::State, message: &Self::Message) -> bool {
         raft_model::is_spent(state, message)
     }
@@ -301,6 +334,31 @@ impl<M: Machine> Log for MultiPaxos<M> {
         state.alarm
     }
 
+    fn describe_wait(id: Id, state: &Self::State) -> Option<String> {
+        waits::in_multi_paxos(id, state)
+    }
+
+    fn reminder(message: &Self::Message) -> Option<(Term, Position)> {
+        match *message {
+            multi_paxos::Message::Reminder {
+                ballot: term,
+                acknowledged: index,
+            } => Some((term, Position { term, index })),
+            _ => None,
+        }
+    }
+
+    fn sent_entries(message: &Self::Message) -> Vec<(Position, &Entry<M>)> {
+        let term = message.ballot();
+        if let Some((index, value)) = message.resent_value() {
+            return vec![(Position { term, index }, value)];
+        }
+        match message {
+            multi_paxos::Message::Accept { after, entries, .. } => numbered(term, *after, entries),
+            _ => Vec::new(),
+        }
+    }
+
     fn is_spent(state: &Self::State, message: &Self::Message) -> bool {
         paxos_model::is_spent(state, message)
     }
@@ -328,4 +386,18 @@ impl<M: Machine> Log for MultiPaxos<M> {
     }
 
     fn forget_leaders(_: &mut Self::History) {}
+}
+
+/// Gives each of `entries` its index, of which the first follows `after`.
+fn numbered<C>(
+    term: Term,
+    after: Index,
+    entries: &Entries<C>,
+) -> Vec<(Position, &replicated_log::Entry<C>)> {
+    let mut all = Vec::new();
+    for (number, entry) in (1..).zip(entries.batches().flat_map(|batch| batch.iter())) {
+        let index = after + number;
+        all.push((Position { term, index }, entry));
+    }
+    all
 }

@@ -52,6 +52,8 @@ mod participant;
 mod prefix;
 mod quorums;
 mod reads;
+#[doc(hidden)]
+pub mod rollbacks;
 mod safety;
 mod scenario;
 mod server;
@@ -106,7 +108,10 @@ pub(crate) fn check<L: LogInvariants>(
     code: &Code<L, L::Rules>,
 ) -> Result<Check<L>, ScenarioError> {
     let (check, prefix) = with_invariants(scenario, workload, code)?;
-    let check = situations::add_witnesses(check, scenario, prefix);
+    let check = match scenario.rolled_back {
+        Some(_) => rollbacks::add_properties(check, scenario),
+        None => situations::add_witnesses(check, scenario, prefix),
+    };
     let check = add_bounds(add_disks(check.partial_synchrony(), scenario), scenario);
     let check = clocks::add_assumptions(check, scenario, code.rules);
     Ok(liveness::add_goals(check, scenario))
@@ -119,8 +124,11 @@ fn with_invariants<L: LogInvariants, H: Record<L>>(
     code: &Code<L, L::Rules>,
 ) -> Result<(ModelCheck<Model<L, H>>, Index), ScenarioError> {
     scenario.validate::<L>()?;
-    let prefix = Prefix::run(scenario, code.rules);
-    let assertions = code.select(L::assertions(scenario));
+    let prefix = Prefix::run(scenario, workload, code.rules)?;
+    let assertions = code.select(match scenario.rolled_back {
+        Some(_) => rollbacks::assertions(),
+        None => L::assertions(scenario),
+    });
     let servers = Server::all(scenario, code, &assertions, &prefix);
     let clients = Client::all(scenario, workload, &prefix.sessions)?;
     let batcher = scenario.batches.then(|| Batcher::new(scenario));
@@ -137,7 +145,7 @@ fn with_invariants<L: LogInvariants, H: Record<L>>(
         .actors(batcher.map(Participant::Batcher))
         .init_network(Network::new_unordered_duplicating(in_flight))
         .lossy_network(LossyNetwork::Yes)
-        .max_crashes(scenario.minority().max(1))
+        .max_crashes(scenario.crashes_max())
         .record_msg_out(|(), history, sent| history.after_sending(sent))
         // Stateright calls this only if the receiver reacts, so the client has accepted it.
         .record_msg_in(|(), history, received| match received.msg {
@@ -153,10 +161,13 @@ fn with_invariants<L: LogInvariants, H: Record<L>>(
         .show_actors(state::facts)
         .describe_history(|history: &H| [L::conflicts(history.log()), history.describe()].concat());
     check = liveness::describe_goals(check, scenario);
-    check = safety::add_invariants(check, scenario, prefix.last);
-    check = reads::add_invariant(check, scenario);
-    check = stranger::add_properties(check, scenario);
-    check = L::add_invariants(check, scenario, code.rules);
+    if scenario.rolled_back.is_none() {
+        check = safety::add_invariants(check, scenario, prefix.last);
+        check = reads::add_invariant(check, scenario);
+        check = stranger::add_properties(check, scenario);
+        check = L::add_invariants(check, scenario, code.rules);
+    }
+    check = safety::forbid_panics(check);
     Ok((assertions.add_to(check, H::observations), prefix.last))
 }
 
@@ -206,8 +217,13 @@ fn add_bounds<L: Log>(check: Check<L>, scenario: &Scenario) -> Check<L> {
         // Until stabilisation, the network's duplicates stand for retries.
         .postpone("timed retries", |timer| {
             matches!(timer, Timer::Retry | Timer::LastRetry)
-        })
-        .spent(State::ignores_forever);
+        });
+    // After a rollback, a server is interested in old messages again.
+    let rolled_back = scenario.rolled_back.map(scenario::server_id);
+    check = check.spent(move |state, message| match state {
+        State::Server(id, _) if Some(*id) == rolled_back => false,
+        _ => state.ignores_forever(message),
+    });
     if scenario.absent.is_some() && !scenario.has_absent_learner() {
         check = check.postpone("absent servers", |timer| *timer == Timer::Return);
     }

@@ -11,9 +11,11 @@ use quorate::replicated_log::{Index, Proposal, Request, Timer};
 use quorate::timing::Timeouts;
 use stateright::actor::{Envelope, Id};
 
+use super::client::Workload;
 use super::logs::Log;
-use super::scenario::{FIRST_LEADER, Scenario};
+use super::scenario::{FIRST_LEADER, Scenario, ScenarioError};
 use super::state::Message;
+use super::stranger;
 use super::tickets::{first_ticket, identity};
 
 /// The result of the run.
@@ -21,7 +23,7 @@ pub struct Prefix<L: Log> {
     pub servers: Vec<Start<L>>,
     /// Each client's session.
     pub sessions: Vec<Index>,
-    /// The index of the last entry.
+    /// The index of the last committed entry.
     pub last: Index,
     /// The messages that the servers have exchanged.
     delivered: Vec<cluster::Envelope<L::Message>>,
@@ -36,7 +38,11 @@ pub struct Start<L: Log> {
 }
 
 impl<L: Log> Prefix<L> {
-    pub fn run(scenario: &Scenario, rules: &'static L::Rules) -> Self {
+    pub fn run(
+        scenario: &Scenario,
+        workload: &Workload<L::Machine>,
+        rules: &'static L::Rules,
+    ) -> Result<Self, ScenarioError> {
         let mut cluster = Cluster::new(L::of_server(FIRST_LEADER, scenario, rules), 0);
         let mut delivered = Vec::new();
         for id in cluster.ids() {
@@ -60,15 +66,20 @@ impl<L: Log> Prefix<L> {
             cluster.submit(id, Request::Compact);
         }
         settle(&mut cluster, &mut delivered);
-        Self {
+        let last = last_index(&cluster);
+        if let Some(count) = scenario.stale_entries {
+            let proposals = vec![stranger::proposal(workload, &sessions)?; count.into()];
+            cluster.submit(FIRST_LEADER, Request::Propose(proposals));
+        }
+        Ok(Self {
             servers: cluster
                 .ids()
                 .map(|id| start(&cluster, id, scenario))
                 .collect(),
             sessions,
-            last: last_index(&cluster),
+            last,
             delivered,
-        }
+        })
     }
 
     /// A copy of each of the run's messages, unless a partition has cut its link.

@@ -69,6 +69,12 @@ pub fn add_invariants<L: Log, H: Record<L>>(
             it.each_actor(alarm, |alarm, _| alarm.is_none())
         })
         .describe_violation(NO_ALARM, |all| alarms::describe(all, alarm))
+}
+
+pub fn forbid_panics<L: Log, H: Record<L>>(
+    check: ModelCheck<Model<L, H>>,
+) -> ModelCheck<Model<L, H>> {
+    check
         .describe_violation(NO_PANICS, describe_panics)
         .invariant(NO_PANICS, |it| {
             it.each_actor(

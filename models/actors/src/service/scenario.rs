@@ -69,6 +69,9 @@ pub struct Scenario {
     pub drift_percent: Option<u8>,
     /// How often a command may be in a log.
     pub copies: u8,
+    /// A leader accepts no further command once its log has this many.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub log_commands: Option<u8>,
     /// The servers that take snapshots and compact their logs.
     pub compacting: Vec<u8>,
     /// How many compacted entries a leader keeps for lagging followers.
@@ -90,6 +93,10 @@ pub struct Scenario {
     /// A follower that is down until stabilisation. This makes far longer runs affordable. If the
     /// number is that of a new server, that server never starts, so it must remain a learner.
     pub absent: Option<u8>,
+    /// A server that may restart from any earlier state of its disk. The check then has the
+    /// properties of the alarms, in place of agreement and linearizability.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rolled_back: Option<u8>,
     /// Whether each message has at most one entry.
     pub single_entries: bool,
     /// Whether a server writes its commit index to disk at each commit.
@@ -98,6 +105,10 @@ pub struct Scenario {
     /// Whether a stranger sends a command in the first client's session.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub stranger: bool,
+    /// How many entries server 1 has initially that it has failed to replicate. They are commands of
+    /// a stranger, so they have no effect.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stale_entries: Option<u8>,
     /// Whether the clients' requests reach the servers in pairs.
     pub batches: bool,
     /// Whether a keep-alive precedes each message with a payload, as on a slow link.
@@ -162,7 +173,7 @@ pub enum ScenarioError {
     NoQuery,
     #[error("`batches` needs at least two clients with equal scripts, so that requests pair up")]
     Unpaired,
-    #[error("a stranger needs a client whose session it can use")]
+    #[error("a stranger and stale entries need a client whose session they can use")]
     NoSession,
     #[error("a walk needs 3 to 9 servers, not {0}")]
     ServersOfWalk(u8),
@@ -178,6 +189,12 @@ pub enum ScenarioError {
     NoLeases,
     #[error("`drift` needs leases, and must be less than 100 percent")]
     Drift,
+    #[error(
+        "`rolled-back` needs atomic disks, and excludes snapshots, transfers, changes of members, leases and liveness"
+    )]
+    Rollback,
+    #[error("`log-commands` needs `rolled-back`")]
+    NoRollback,
 }
 
 pub fn server_id(number: u8) -> ProcessId {
@@ -203,6 +220,7 @@ impl Scenario {
             leases: false,
             drift_percent: None,
             copies: 1,
+            log_commands: None,
             compacting: Vec::new(),
             tail: 0,
             transfer_to: None,
@@ -211,9 +229,11 @@ impl Scenario {
             lag: 0,
             invalid_changes: false,
             absent: None,
+            rolled_back: None,
             single_entries: false,
             stored_commits: false,
             stranger: false,
+            stale_entries: None,
             batches: false,
             keep_alives: false,
             late_messages: false,
@@ -301,6 +321,7 @@ impl Scenario {
                 3 * self.servers.max(2),
             ),
             ("absent", self.absent.as_slice(), all),
+            ("rolled-back", self.rolled_back.as_slice(), all),
         ] {
             if let Some(&server) = named.iter().find(|it| !(1..=last).contains(*it)) {
                 return Err(ScenarioError::UnknownServer {
@@ -312,6 +333,15 @@ impl Scenario {
         }
         if !self.then_voters.is_empty() && (!self.changes_members() || self.absent.is_some()) {
             return Err(ScenarioError::NoFirstChange);
+        }
+        let has_operator =
+            !self.compacting.is_empty() || self.transfer_to.is_some() || self.changes_members();
+        let has_more = has_operator || self.leases || self.live || self.lost_writes.is_some();
+        if self.rolled_back.is_some() && has_more {
+            return Err(ScenarioError::Rollback);
+        }
+        if self.log_commands.is_some() && self.rolled_back.is_none() {
+            return Err(ScenarioError::NoRollback);
         }
         if self.owners.first() != Some(&1) {
             return Err(ScenarioError::FirstOwner);
@@ -355,7 +385,7 @@ impl Scenario {
         if self.scripts.len() > CLIENTS_MAX {
             return Err(ScenarioError::Clients(self.scripts.len()));
         }
-        if self.stranger && self.scripts.is_empty() {
+        if (self.stranger || self.stale_entries.is_some()) && self.scripts.is_empty() {
             return Err(ScenarioError::NoSession);
         }
         let has_pairs = self.scripts.len() > 1 && self.scripts.iter().all_equal();
@@ -421,6 +451,14 @@ impl Scenario {
             fewest = fewest.min(change.next.len());
         }
         (fewest - 1) / 2
+    }
+
+    /// How many servers may be down at once. A model of a rollback has no other restart.
+    pub(super) fn crashes_max(&self) -> usize {
+        match self.rolled_back {
+            Some(_) => 0,
+            None => self.minority().max(1),
+        }
     }
 
     pub(super) fn client_id(&self, number: u8) -> Id {

@@ -6,9 +6,9 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
 use derive_where::derive_where;
-use quorate::protocol::{EffectList, Input, ProcessId};
+use quorate::protocol::{DiskState, EffectList, Input, ProcessId, RecordOf};
 use quorate::raft::OrMembership;
-use quorate::replicated_log::{self, Proposal, Refusal, Term};
+use quorate::replicated_log::{self, Entry, Proposal, Refusal, Term};
 use quorate_actors::adapter::{self, Code, MessageOf, Node};
 use quorate_actors::assertions::Assertions;
 use quorate_actors::faults::{Disk, LostWrites, buffered, start_buffered};
@@ -18,8 +18,10 @@ use super::client::{PAUSE, addressee};
 use super::logs::Log;
 use super::machine::{Output, Request};
 use super::prefix::{Prefix, Start};
+use super::rollbacks;
 use super::scenario::{FIRST_LEADER, FIRST_TERM, Scenario, server_id};
 use super::state::{Message, State, Storage, Timer};
+use super::view::View;
 use super::walks::chores;
 use super::walks::events::{self, Event, Note};
 
@@ -62,7 +64,16 @@ impl<L: Log> Actor for Server<L> {
         msg: Message<L>,
         out: &mut Out<Self>,
     ) {
+        if let Message::Restore(records) = &msg {
+            return self.roll_back(id, state, records, out);
+        }
+        let reminder = self.ignored_reminder(state, &msg);
         self.on_atomic(state, Action::Deliver { src, dst: id, msg }, out);
+        if let Some(event) = reminder
+            && state.protocol().and_then(L::alarm).is_none()
+        {
+            out.send(self.scenario.operator_id(), Message::Rollback(event));
+        }
     }
 
     fn on_timeout(&self, id: Id, state: &mut Cow<State<L>>, timer: &Timer, out: &mut Out<Self>) {
@@ -122,9 +133,57 @@ impl<L: Log> Server<L> {
 
     /// Saves and returns the disk at the end of the prefix.
     fn save_first_disk(&self, out: &mut Out<Self>) -> Option<Storage<L>> {
-        let storage = Storage::Server(self.start.disk.clone());
-        out.save(storage.clone());
-        Some(storage)
+        self.save(self.start.disk.clone(), out);
+        Some(Storage::Server(self.start.disk.clone()))
+    }
+
+    fn is_rolled_back(&self) -> bool {
+        self.scenario.rolled_back.map(server_id) == Some(self.id)
+    }
+
+    fn save(&self, disk: L::Durable, out: &mut Out<Self>) {
+        if self.is_rolled_back() {
+            out.send(self.id.index().into(), Message::Restore(disk.records()));
+        }
+        out.save(Storage::Server(disk));
+    }
+
+    /// Restarts the server from an earlier copy of its disk, unless an alarm has stopped it.
+    fn roll_back(
+        &self,
+        id: Id,
+        state: &mut Cow<State<L>>,
+        records: &[RecordOf<L>],
+        out: &mut Out<Self>,
+    ) {
+        let Some(before) = state.protocol().filter(|it| L::alarm(it).is_none()) else {
+            return;
+        };
+        let mut disk = L::Durable::default();
+        for record in records {
+            disk.apply(record);
+        }
+        for timer in self.protocol.timers(before) {
+            cancel(Timer::new(timer), out);
+        }
+        out.save(Storage::Server(disk.clone()));
+        let next = self.on_start(id, &Some(Storage::Server(disk)), out);
+        if let Some(after) = next.server() {
+            for event in rollbacks::lost_entries(&L::view(self.id, before), &after) {
+                out.send(self.scenario.operator_id(), Message::Rollback(event));
+            }
+        }
+        *state = Cow::Owned(next);
+    }
+
+    /// What the history must learn if the server does not stop at `message`.
+    fn ignored_reminder(&self, state: &State<L>, message: &Message<L>) -> Option<rollbacks::Event> {
+        match message {
+            Message::Peer(message) if self.is_rolled_back() => {
+                rollbacks::ignored_reminder::<L>(&state.server()?, message)
+            }
+            _ => None,
+        }
     }
 
     fn restart(
@@ -216,7 +275,9 @@ impl<L: Log> Server<L> {
                     Message::Response(_)
                     | Message::Report(_)
                     | Message::Note(_)
-                    | Message::Observation(_) => return None,
+                    | Message::Observation(_)
+                    | Message::Restore(_)
+                    | Message::Rollback(_) => return None,
                 };
                 Deliver { src, dst, msg }
             }
@@ -248,6 +309,7 @@ impl<L: Log> Server<L> {
                 reads < self.scenario.reads.into()
                     || self.scenario.leases && self.changes_nothing(state, request)
             }
+            Request::Propose(_) if self.is_full(&server) => false,
             Request::Propose(proposals) => proposals.iter().all(|proposal| match proposal {
                 Proposal::OpenSession { ticket, .. } => server.copies(*ticket) == 0,
                 Proposal::Command {
@@ -264,6 +326,12 @@ impl<L: Log> Server<L> {
             Request::Compact => server.taken.is_some(),
             Request::Transfer(_) => server.term == FIRST_TERM,
         }
+    }
+
+    fn is_full(&self, server: &View<'_, L::Machine>) -> bool {
+        let entries = server.entries.iter();
+        let commands = entries.filter(|(_, entry)| matches!(entry, Entry::Command { .. }));
+        (self.scenario.log_commands).is_some_and(|most| commands.count() >= most.into())
     }
 
     /// A read that a lease answers needs no bound, because it leads to no new state.
@@ -362,7 +430,7 @@ impl<L: Log> Server<L> {
                 }
                 Command::SetTimer(timer, range) => self.set_timer(state, timer, range, out),
                 Command::CancelTimer(timer) => cancel(Timer::new(timer), out),
-                Command::Save(disk) => out.save(Storage::Server(disk)),
+                Command::Save(disk) => self.save(disk, out),
                 Command::ChooseRandom(key, options) => out.choose_random(key, options),
                 Command::Send(..) => unreachable!("a node sends no requests"),
             }
@@ -374,7 +442,10 @@ impl<L: Log> Server<L> {
         if let Some(client) = addressee(&common) {
             out.send(self.scenario.client_id(client), Message::Response(common));
         } else if let Output::Leads { .. } | Output::Committed { .. } = common {
-            out.send(self.scenario.operator_id(), Message::Report(output));
+            // No property of a rollback reads these reports.
+            if self.scenario.rolled_back.is_none() {
+                out.send(self.scenario.operator_id(), Message::Report(output));
+            }
         } else if let Output::Refused {
             why: Refusal::Full, ..
         } = common

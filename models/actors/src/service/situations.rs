@@ -2,7 +2,8 @@
 //! Each witness is demanded whenever the scenario has what that situation needs.
 
 use itertools::Itertools;
-use quorate::replicated_log::{Entry, Index, Term, Ticket};
+use quorate::protocol::ProcessId;
+use quorate::replicated_log::{Entry, Index, Position, Sending, Term, Ticket};
 use quorate_checker::ModelCheck;
 
 use super::Model;
@@ -221,6 +222,18 @@ fn snapshots<L: Log>(mut check: Check<L>, scenario: &Scenario, prefix: Index) ->
             Box::new(has_installed),
         );
     }
+    // A new leader's snapshot covers its no-op and a command, and the first leader's log is longer.
+    // The heartbeats of a read then reveal the conflict.
+    let successor = scenario.successor().filter(|_| scenario.has_rivals());
+    if successor.is_some_and(|it| scenario.compacting.contains(&it))
+        && scenario.stale_entries >= Some(3)
+        && scenario.writes_before_a_read() > 0
+    {
+        let name = "a follower with a longer, conflicting log gets a snapshot";
+        check = check.witness(name, |it| {
+            it.some_pair(SnapshotParty::of, sends_into_conflict)
+        });
+    }
     // A batch can be committed at once.
     if entries > 1 && !scenario.batches {
         let name = "a server commits before it compacts";
@@ -228,11 +241,53 @@ fn snapshots<L: Log>(mut check: Check<L>, scenario: &Scenario, prefix: Index) ->
     }
     // Without a third server, only a restart ends the first leader's term, and loses its snapshot.
     let may_change_term = scenario.has_rivals() || scenario.compacting != [1];
-    if scenario.successor().is_some() && may_change_term {
+    // Stale entries fill the first leader's window, so it commits nothing.
+    if scenario.successor().is_some() && may_change_term && scenario.stale_entries.is_none() {
         let name = "a server changes its term before it compacts";
         check = some_server(check, name, Box::new(changes_term_before_compacting));
     }
     check
+}
+
+/// A server as the sender and as the receiver of a snapshot.
+#[derive(Debug, Hash, PartialEq)]
+struct SnapshotParty {
+    id: ProcessId,
+    log: Vec<Position>,
+    /// Each follower to which the server sends a snapshot, with the end of that snapshot.
+    sending: Vec<(ProcessId, Position)>,
+}
+
+impl SnapshotParty {
+    fn of<L: Log>(state: &State<L>) -> Option<Self> {
+        let server = state.server()?;
+        let progress = server.leader.into_iter().flat_map(|it| it.progress);
+        let mut sending = Vec::new();
+        for (follower, progress) in (0..).map(ProcessId).zip(progress) {
+            if let Sending::Snapshot(sent) = &progress.sending {
+                sending.push((follower, sent.snapshot.last));
+            }
+        }
+        Some(Self {
+            id: server.id,
+            log: server
+                .entries
+                .iter()
+                .map(|(position, _)| *position)
+                .collect(),
+            sending,
+        })
+    }
+}
+
+fn sends_into_conflict(leader: &Option<SnapshotParty>, follower: &Option<SnapshotParty>) -> bool {
+    let (Some(leader), Some(follower)) = (leader, follower) else {
+        return false;
+    };
+    leader.sending.iter().any(|(to, last)| {
+        let is_longer = follower.log.iter().any(|it| it.index > last.index);
+        *to == follower.id && is_longer && !follower.log.contains(last)
+    })
 }
 
 fn outruns_a_follower<M: Machine>(server: &View<'_, M>) -> bool {

@@ -3,7 +3,7 @@
 use std::fmt::{self, Debug};
 
 use derive_where::derive_where;
-use quorate::protocol::ProcessId;
+use quorate::protocol::{ProcessId, RecordOf};
 use quorate::replicated_log::{self, Origin, Ticket};
 use quorate_actors::assertions::Observation;
 use quorate_checker::shown::{Fact, Value};
@@ -12,6 +12,7 @@ use stateright::actor::Id;
 
 use super::logs::Log;
 use super::machine::{Output, Request};
+use super::rollbacks;
 use super::view::View;
 use super::walks::events::Note;
 
@@ -88,6 +89,10 @@ pub enum Message<L: Log> {
     Note(Note),
     /// A server's report about its step, for the assertions.
     Observation(Observation),
+    /// An earlier copy of a server's disk, from which that server restarts.
+    Restore(Vec<RecordOf<L>>),
+    /// A report of the server whose disk is rolled back.
+    Rollback(rollbacks::Event),
 }
 
 /// An actor's timers.
@@ -275,6 +280,8 @@ impl<L: Log> Debug for Message<L> {
             }
             Self::Response(response) => response.fmt(f),
             Self::Report(output) => output.fmt(f),
+            Self::Restore(records) => write!(f, "Restore(the disk {records:?})"),
+            Self::Rollback(event) => event.fmt(f),
             Self::Note(note) => note.fmt(f),
             Self::Observation(observation) => observation.fmt(f),
         }

@@ -2,7 +2,7 @@
 //! command, but must not apply it. Like the operator, the stranger is only a request in the network.
 
 use quorate::raft::OrMembership;
-use quorate::replicated_log::{Index, Origin, Proposal, Ticket};
+use quorate::replicated_log::{Index, Origin, Proposal, StateMachine, Ticket};
 use quorate_checker::ModelCheck;
 use stateright::actor::{Envelope, Id};
 
@@ -10,7 +10,7 @@ use super::Model;
 use super::client::Workload;
 use super::history::Record;
 use super::logs::Log;
-use super::machine::{Request, Tagged, ticket_of};
+use super::machine::{Machine, Replicated, Request, Tagged, ticket_of};
 use super::safety::says;
 use super::scenario::{FIRST_LEADER, Scenario, ScenarioError};
 use super::state::{Message, State};
@@ -26,6 +26,18 @@ pub fn request<L: Log>(
     workload: &Workload<L::Machine>,
     sessions: &[Index],
 ) -> Result<Envelope<Message<L>>, ScenarioError> {
+    let proposal = proposal(workload, sessions)?;
+    Ok(Envelope {
+        src: scenario.operator_id(),
+        dst: Id::from(FIRST_LEADER.index()),
+        msg: Message::Request(Request::Propose(vec![proposal])),
+    })
+}
+
+pub fn proposal<M: Machine>(
+    workload: &Workload<M>,
+    sessions: &[Index],
+) -> Result<Proposal<<Replicated<M> as StateMachine>::Command>, ScenarioError> {
     let command = workload.commands.last().ok_or(ScenarioError::NoCommand)?;
     // No script reaches the last ticket of client 1. That client gets the response, and ignores it.
     let origin = Origin {
@@ -33,17 +45,12 @@ pub fn request<L: Log>(
         session: sessions[0],
         sequence: 1,
     };
-    let proposal = Proposal::Command {
+    Ok(Proposal::Command {
         origin: Some(origin),
         command: OrMembership::Machine(Tagged {
             ticket: TICKET,
             command: command.clone(),
         }),
-    };
-    Ok(Envelope {
-        src: scenario.operator_id(),
-        dst: Id::from(FIRST_LEADER.index()),
-        msg: Message::Request(Request::Propose(vec![proposal])),
     })
 }
 

@@ -1,6 +1,8 @@
 //! Says in sentences how a run violates a property.
 
-use quorate::two_phase_commit::{Decision, State, Status};
+use itertools::Itertools;
+use quorate::protocol::ProcessId;
+use quorate::two_phase_commit::{Decision, Progress, State, Status};
 use quorate_actors::adapter::{Node, names};
 use quorate_checker::{ModelCheck, Running};
 use stateright::actor::{ActorModel, Id};
@@ -49,12 +51,34 @@ fn remembered(running: &Running<'_, Node<TwoPhaseCommit>>) -> Vec<String> {
     let mut lines = Vec::new();
     for (_, state) in running {
         if let State::Coordinator(coordinator) = state {
-            for transaction in coordinator.transactions.keys() {
-                lines.push(format!("The coordinator still remembers {transaction}."));
+            for (transaction, progress) in &coordinator.transactions {
+                lines.push(format!(
+                    "The coordinator still remembers {transaction}, and waits for {}.",
+                    awaited(progress)
+                ));
             }
         }
     }
     lines
+}
+
+fn awaited(progress: &Progress) -> String {
+    let name = |process: &ProcessId| name(process.index().into());
+    match progress {
+        Progress::Working => "the application to end it".to_owned(),
+        Progress::Voting { participants, yes } => {
+            format!(
+                "the votes of {{{}}}",
+                participants.difference(yes).map(name).join(", ")
+            )
+        }
+        Progress::Committed { unacknowledged, .. } => {
+            format!(
+                "the acknowledgements of {{{}}}",
+                unacknowledged.iter().map(name).join(", ")
+            )
+        }
+    }
 }
 
 /// The coordinator has the id 0, and the participants follow.

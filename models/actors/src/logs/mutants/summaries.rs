@@ -8,6 +8,9 @@ pub const ROLLS_BACK: &str = "a server restarts on the oldest copy of its disk";
 pub const IGNORES_CHUNKS: &str = "CheckQuorum ignores the responses to a snapshot's chunks";
 pub const SUSPECTS: &str =
     "a follower raises an alarm at every reminder, without looking at its log";
+pub const IGNORES_REMINDERS: &str = "a follower raises no alarm at the reminder of a lost entry";
+pub const FORGETS_COMMITS: &str =
+    "a server forgets its commit index when a later leader sends entries";
 pub const NEW_SESSIONS: &str =
     "a follower raises an alarm at a snapshot with sessions that it has not applied yet";
 

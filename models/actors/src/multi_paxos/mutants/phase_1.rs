@@ -85,6 +85,34 @@ pub fn without_clients<M: Forged>() -> Mutants<M> {
                 "a candidate whose votes end within a reported batch adopts only that part of it",
             )
             .at("overlapping-batch"),
+        Bug::<M>::tampering(|_, input| use_one_ballot(input, |first, _| first))
+            .named(
+                "ranks-by-the-first-vote",
+                AGREEMENT,
+                "a candidate ranks all votes of a promise by the ballot of the first",
+            )
+            .at("split-chosen-promise"),
+        Bug::<M>::tampering(|_, input| use_one_ballot(input, |_, last| last))
+            .named(
+                "ranks-by-the-last-vote",
+                AGREEMENT,
+                "a candidate ranks all votes of a promise by the ballot of the last",
+            )
+            .at("split-unchosen-promise"),
+        Bug::<M>::tampering(|server, _| rank_own_votes(server, |first, _| first))
+            .named(
+                "ranks-own-votes-by-the-first",
+                AGREEMENT,
+                "a candidate ranks all its own votes by the ballot of the first",
+            )
+            .at("split-chosen-votes"),
+        Bug::<M>::tampering(|server, _| rank_own_votes(server, |_, last| last))
+            .named(
+                "ranks-own-votes-by-the-last",
+                AGREEMENT,
+                "a candidate ranks all its own votes by the ballot of the last",
+            )
+            .at("split-unchosen-votes"),
         Bug::<M>::tampering(forgets_own_votes)
             .named(
                 "forgets-own-votes",
@@ -283,6 +311,35 @@ fn drop_rest_of_batch<M: StateMachine>(server: &mut State<M>, input: &mut Input<
         let overlap = batch[..(own - *after) as usize].to_vec();
         *votes = Batch::new(batch.term(), overlap).into();
         *last = own;
+    }
+}
+
+/// Gives all votes of a promise the ballot that `choose` selects from the first and the last one.
+fn use_one_ballot<M: StateMachine>(
+    input: &mut Input<MultiPaxos<M>>,
+    choose: fn(Ballot, Ballot) -> Ballot,
+) {
+    if let Input::Receive { message, .. } = input
+        && let Message::Promise { votes, .. } = message
+    {
+        let first = votes.batches().next().map(|batch| batch.term());
+        if let (Some(first), Some(last)) = (first, votes.last_term()) {
+            let entries = votes
+                .batches()
+                .flat_map(|batch| batch.to_vec())
+                .collect::<Vec<_>>();
+            *votes = Batch::new(choose(first, last), entries).into();
+        }
+    }
+}
+
+/// The same for the votes that a candidate has adopted so far.
+fn rank_own_votes<M: StateMachine>(server: &mut State<M>, choose: fn(Ballot, Ballot) -> Ballot) {
+    if let Role::Candidate(candidate) = &mut server.role {
+        let ballots = Vec::from_iter(candidate.adopted.votes().map(|(_, ballot, _)| ballot));
+        if let [first, .., last] = ballots[..] {
+            candidate.adopted.renumber(&mut |_| choose(first, last));
+        }
     }
 }
 

@@ -7,9 +7,10 @@ use quorate_actors::assertions::leaders::WITHIN_LIMITS;
 use quorate_actors::logs::alarms::NO_ALARM;
 use quorate_actors::logs::mutants::Machine;
 use quorate_actors::logs::mutants::properties::{APPLIES, REACHED_APPLY, SETTLES};
-use quorate_actors::logs::mutants::summaries::SUSPECTS;
+use quorate_actors::logs::mutants::summaries::{FORGETS_COMMITS, IGNORES_REMINDERS, SUSPECTS};
 use quorate_actors::logs::mutants::timers::leak;
 use quorate_actors::mutants::{Ranges, Timers, received};
+use quorate_actors::service::rollbacks::{KEEPS_COMMITTED, STOPS_AT_CONFLICT, STOPS_AT_REMINDER};
 use quorate_actors::{with_constant, with_rule, wrong_rule};
 
 use super::super::assertions as asserted;
@@ -163,6 +164,26 @@ pub fn on_clients_machine() -> Mutants<Machine> {
         with_constant!(Rules, fn has_lost(u64, u64, bool) -> bool = true)
             .named("stops-on-suspicion", NO_ALARM, SUSPECTS)
             .at("reads"),
+        with_constant!(Rules, fn has_lost(u64, u64, bool) -> bool = false)
+            .named("ignores-reminders", STOPS_AT_REMINDER, IGNORES_REMINDERS)
+            .at("rollback"),
+        with_constant!(Rules, fn is_bound(u64, u64) -> bool = false)
+            .named(
+                "ignores-conflicts",
+                STOPS_AT_CONFLICT,
+                "a follower goes on after a leader has contradicted a chosen value",
+            )
+            .at("rollback-and-election"),
+        Bug::<Machine>::tampering(forgets_commits)
+            .named("new-leader-resets-commits", KEEPS_COMMITTED, FORGETS_COMMITS)
+            .at("rollback-and-election"),
+        with_constant!(Rules, fn counts_response(Ballot, Ballot) -> bool = true)
+            .named(
+                "counts-earlier-rounds",
+                asserted::READS,
+                "responses from an earlier ballot confirm a read",
+            )
+            .at("leads-again"),
         with_constant!(Rules, fn is_bound(u64, u64) -> bool = true)
             .named(
                 "stops-at-an-old-proposal",
@@ -234,3 +255,12 @@ wrong_rule!(AcceptsBelowPromise for multi_paxos:
         true
     }
 );
+
+fn forgets_commits(server: &mut State<Machine>, input: &mut Input<MultiPaxos<Machine>>) {
+    if let Input::Receive { message, .. } = input
+        && let Message::Accept { ballot, .. } = message
+        && *ballot > server.promised
+    {
+        server.commit = server.log.before();
+    }
+}

@@ -87,6 +87,13 @@ pub fn on_clients_machine() -> Mutants<Machine> {
         with_constant!(Rules, fn knows_session_at(u64, u64) -> bool = true)
             .named("stops-at-a-later-snapshot", NO_ALARM, NEW_SESSIONS)
             .at("snapshots"),
+        Bug::<Machine>::rewriting(acknowledges_votes_after_snapshot)
+            .named(
+                "acknowledges-votes-after-a-snapshot",
+                asserted::ACKNOWLEDGES,
+                "a follower that installs a snapshot also acknowledges its later votes",
+            )
+            .at("conflicting-snapshot"),
         Bug::<Machine>::tampering(idles)
             .named("idles-after-compaction", CATCHES_UP, IDLES)
             .at("live-snapshots"),
@@ -181,6 +188,24 @@ fn idles(server: &mut State<Machine>, input: &mut Input<MultiPaxos<Machine>>) {
         // Every server ignores this message.
         *message = Message::Rejected { ballot: 0 };
     }
+}
+
+fn acknowledges_votes_after_snapshot(
+    before: &State<Machine>,
+    after: &State<Machine>,
+    all: Effects<Machine>,
+) -> Effects<Machine> {
+    if after.log.before() == before.log.before() {
+        return all;
+    }
+    instead(all, |message| match *message {
+        Message::Accepted { ballot, round, .. } => Some(Message::Accepted {
+            ballot,
+            through: after.log.last(),
+            round,
+        }),
+        _ => None,
+    })
 }
 
 fn ignores_votes_after_snapshot(

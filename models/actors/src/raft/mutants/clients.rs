@@ -7,7 +7,8 @@ use quorate::raft::{
 use quorate_actors::logs::alarms::NO_ALARM;
 use quorate_actors::logs::mutants::Machine;
 use quorate_actors::logs::mutants::properties::LINEARIZABLE;
-use quorate_actors::logs::mutants::summaries::SUSPECTS;
+use quorate_actors::logs::mutants::summaries::{FORGETS_COMMITS, IGNORES_REMINDERS, SUSPECTS};
+use quorate_actors::service::rollbacks::{KEEPS_COMMITTED, STOPS_AT_CONFLICT, STOPS_AT_REMINDER};
 use quorate_actors::{with_constant, wrong_rule};
 
 use super::super::assertions::names;
@@ -70,6 +71,23 @@ pub fn on_clients_machine() -> Mutants<Machine> {
         with_constant!(Rules, fn has_lost(u64, u64, bool) -> bool = true)
             .named("stops-on-suspicion", NO_ALARM, SUSPECTS)
             .at("reads"),
+        with_constant!(Rules, fn has_lost(u64, u64, bool) -> bool = false)
+            .named("ignores-reminders", STOPS_AT_REMINDER, IGNORES_REMINDERS)
+            .at("rollback"),
+        with_constant!(Rules, fn is_final(Index, Index) -> bool = false)
+            .named(
+                "replaces-committed-entries",
+                KEEPS_COMMITTED,
+                "a follower lets a leader replace an entry that it has committed",
+            )
+            .at("rollback-and-election"),
+        Bug::<Machine>::tampering(forgets_commits)
+            .named(
+                "new-leader-resets-commits",
+                STOPS_AT_CONFLICT,
+                FORGETS_COMMITS,
+            )
+            .at("rollback-and-election"),
         Bug::<Machine>::tampering(overwrites_for_a_retry)
             .named(
                 "overwrites-for-a-retry",
@@ -150,3 +168,12 @@ wrong_rule!(ReadsBeforeOwnEntry for raft:
         commit
     }
 );
+
+fn forgets_commits(server: &mut State<Machine>, input: &mut Input<Raft<Machine>>) {
+    if let Input::Receive { message, .. } = input
+        && let Message::AppendEntries { term, .. } = message
+        && *term > server.term
+    {
+        server.commit = server.log.before().index;
+    }
+}

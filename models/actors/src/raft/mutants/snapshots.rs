@@ -11,7 +11,7 @@ use quorate_actors::logs::alarms::NO_ALARM;
 use quorate_actors::logs::mutants::Machine;
 use quorate_actors::logs::mutants::properties::{AGREE, CATCHES_UP, QUORUM};
 use quorate_actors::logs::mutants::summaries::{IDLES, NEW_SESSIONS, RESTARTS_LOG};
-use quorate_actors::with_constant;
+use quorate_actors::{with_constant, with_rule};
 
 use super::super::assertions::names;
 use super::{AnyLogWillDo, Bug, Effects, Mutants, Raft, each_sent, leader, unsent};
@@ -26,6 +26,18 @@ pub fn on_any_machine<M: StateMachine>() -> Mutants<M> {
                 "a conflicting log survives a snapshot",
             )
             .at("two-snapshots"),
+        with_rule!(
+            Rules,
+            fn keeps_suffix(&self, own: Option<Term>, _: Term) -> bool {
+                own.is_some()
+            }
+        )
+        .named(
+            "long-log-stays-behind-snapshot",
+            names::SNAPSHOTS,
+            "a conflicting log survives a snapshot if it reaches the snapshot's end",
+        )
+        .at("conflicting-snapshot"),
         Bug::rewriting(sends_no_sessions)
             .named(
                 "sends-no-sessions",

@@ -299,6 +299,20 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         self.handle(state, action, react)
     }
 
+    /// Whether `action` is a timeout that `due` holds back, so that it only restarts its timer.
+    #[doc(hidden)]
+    pub fn is_held_back(&self, state: &State<A, H>, action: &PhasedAction<Action<A>>) -> bool {
+        let PhasedAction::Timed {
+            action: ActorModelAction::Timeout(id, timer),
+            ..
+        } = action
+        else {
+            return false;
+        };
+        let running = running(state);
+        !self.due.iter().all(|is_due| is_due(&running, *id, timer))
+    }
+
     /// Returns the clocks if time may pass: the system must have stabilised and be quiescent.
     pub(super) fn idle_clocks(state: &State<A, H>) -> Option<&Clocks<A::Timer>> {
         let clocks = state.clocks.as_deref();

@@ -4,17 +4,20 @@
 //! | module | job |
 //! | --- | --- |
 //! | `position` | takes the model's steps before stabilisation, in place |
-//! | `habits`, `cuts`, `queue` | hold a walk's weights, its lasting faults and its messages |
+//! | `weights`, `partitions`, `queue` | hold a walk's weights, its lasting faults and its messages |
 //! | `faults` | chooses the steps before stabilisation, also for the sampler |
-//! | `ending` | stabilises a walk, and waits for the liveness goals |
+//! | `stable_phase` | stabilises a walk, and waits for the liveness goals |
 //! | `goals`, `cycles` | tell when a goal has held for long enough, or never will |
 //! | `judge` | evaluates the properties whose inputs have changed |
 //! | `walk` | joins those parts into one walk |
-//! | `shrink`, `replay` | shorten a counterexample, and repeat it with `Model::next_state` |
+//! | `shrink`, `episodes`, `follower` | shorten a counterexample |
+//! | `replay` | repeats a counterexample with `Model::next_state` |
 //! | `simulation` | takes many walks on all threads, and sums them up |
 
 mod cycles;
+mod episodes;
 pub mod faults;
+mod follower;
 mod goals;
 pub mod judge;
 mod partitions;

@@ -1,97 +1,42 @@
 //! Shrinks a counterexample by delta debugging (A. Zeller, R. Hildebrandt: Simplifying and Isolating
 //! Failure-Inducing Input, IEEE TSE 28(2), 2002).
 //!
-//! Removing an early step changes the terms and indexes in all later messages. If a message is never
-//! sent, a similar one on the same link therefore takes its place (C. Scott et al.: Minimizing Faulty
-//! Executions of Distributed Systems, NSDI 2016).
+//! It removes the largest parts first: the beginning, all steps of one actor, all steps of one kind,
+//! [episodes](super::episodes), and at last single steps.
 //!
-//! Only the steps before stabilisation are removed. The later ones are drawn again from their seed.
+//! Only steps before stabilisation are removed. If a violation does not need the stabilisation, the
+//! later steps become such steps. Otherwise they are drawn again from their seed.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
-use std::time::Instant;
 
 use fastrand::Rng;
 use foldhash::HashMap;
 use itertools::Itertools;
+use stateright::Model;
 use stateright::actor::{ActorModelAction, Id};
 
-use super::position::{Message, delivered, delivery};
+use super::episodes::episodes;
+use super::follower::{Follower, Kinds};
+use super::position::delivered;
 use super::stable_phase::{Ending, Step};
 use super::walk::{Caught, Ground, Walk};
 use crate::search::actors::erased::Action;
-use crate::search::actors::model::kind;
 use crate::search::actors::model::network::in_flight;
 use crate::search::actors::model::step::actor_of;
-use crate::search::erased::Key;
 use crate::search::panics::{self, panic_message};
-use crate::search::simulate::SMALLER_WITHIN;
+use crate::search::simulate::SHRINKING_STEPS_MAX;
 
-/// How many of a link's latest messages may take the place of a missing one. This affects only the
-/// length of a counterexample.
-const SUBSTITUTES_MAX: usize = 8;
 /// A longer run drops the messages that it does not need. Reports and Explorers try each message in
 /// each state, so their time would otherwise grow with the cube of its length. This affects only
 /// speed.
 const WITHOUT_DROPS_MAX: usize = 300;
 
-/// A walk that follows given actions as far as it can.
-#[derive(Clone)]
-struct Follower<'a> {
-    walk: Walk<'a>,
-    /// The messages on each link that have not been delivered, oldest first.
-    undelivered: HashMap<(Id, Id), Vec<Key>>,
-}
-
-/// Caches the name of each message's variant.
-#[derive(Default)]
-struct Kinds(HashMap<Key, Rc<str>>);
-
-impl Kinds {
-    fn of(&mut self, message: &Key) -> Rc<str> {
-        let known = self.0.entry(message.clone());
-        Rc::clone(known.or_insert_with(|| kind(message).into()))
-    }
-}
-
-impl Follower<'_> {
-    fn follow(&mut self, action: &Action, kinds: &mut Kinds) {
-        if self.take(action) {
-            return;
-        }
-        if let Some(missing) = delivered(action)
-            && let Some(link) = self.undelivered.get(&(missing.src, missing.dst))
-        {
-            let wanted = kinds.of(&missing.msg);
-            if let Some(msg) = link
-                .iter()
-                .rfind(|other| kinds.of(other) == wanted)
-                .cloned()
-            {
-                self.take(&delivery(Message { msg, ..missing }));
-            }
-        }
-    }
-
-    fn take(&mut self, action: &Action) -> bool {
-        let Some(sent) = self.walk.take(action) else {
-            return false;
-        };
-        if let Some(Message { src, dst, msg }) = delivered(action) {
-            self.undelivered
-                .entry((src, dst))
-                .or_default()
-                .retain(|other| *other != msg);
-        }
-        for Message { src, dst, msg } in sent {
-            let link = self.undelivered.entry((src, dst)).or_default();
-            link.push(msg);
-            if link.len() > SUBSTITUTES_MAX {
-                link.remove(0);
-            }
-        }
-        true
-    }
+/// The parts of a run that are removed together.
+#[derive(Clone, Copy)]
+enum Unit {
+    Episode,
+    Step,
 }
 
 struct Shrinker<'a> {
@@ -100,11 +45,17 @@ struct Shrinker<'a> {
     /// Set if the counterexample stabilises.
     ending_seed: Option<u64>,
     kinds: Kinds,
-    begun: Instant,
+    /// The number of steps that all attempts have taken.
+    effort: usize,
     /// The shortest counterexample so far, and its actions before stabilisation.
     steps: Vec<Step>,
     faults: Vec<Action>,
     /// Set if the counterexample must end in this panic, instead of violating a property.
+    panic: Option<Failure>,
+}
+
+struct Counterexample {
+    steps: Vec<Step>,
     panic: Option<Failure>,
 }
 
@@ -177,13 +128,10 @@ impl<'a> Shrinker<'a> {
         let faults = faults_of(&steps);
         Self {
             ground,
-            start: Follower {
-                walk,
-                undelivered: HashMap::default(),
-            },
+            start: Follower::new(walk),
             ending_seed: (faults.len() < steps.len()).then_some(ending_seed),
             kinds: Kinds::default(),
-            begun: Instant::now(),
+            effort: 0,
             steps,
             faults,
             panic: None,
@@ -191,20 +139,19 @@ impl<'a> Shrinker<'a> {
     }
 
     fn run(&mut self) {
+        self.remove_stabilisation();
         self.remove_all(|action| matches!(action, ActorModelAction::Drop(_)));
-        loop {
+        while !self.is_stopped() {
             let length = self.faults.len();
             self.remove_beginning();
-            for id in (0..self.ground.model.model.actors.len())
-                .rev()
-                .map(Id::from)
-            {
-                self.remove_all(|action| actor_of(action) == Some(id));
-            }
-            let mut size = self.faults.len();
-            while size > 0 {
-                self.remove_parts(size);
-                size = self.faults.len().min(size / 2);
+            self.remove_actors();
+            self.remove_kinds();
+            for unit in [Unit::Episode, Unit::Step] {
+                let mut size = self.faults.len();
+                while size > 0 {
+                    self.remove_parts(unit, size);
+                    size = self.faults.len().min(size / 2);
+                }
             }
             if self.faults.len() == length {
                 break;
@@ -213,16 +160,69 @@ impl<'a> Shrinker<'a> {
     }
 
     fn is_stopped(&self) -> bool {
-        self.begun.elapsed() > SMALLER_WITHIN || self.ground.is_stopped()
+        self.effort > SHRINKING_STEPS_MAX || self.ground.is_stopped()
     }
 
-    fn remove_all(&mut self, is_removed: impl Fn(&Action) -> bool) {
-        let kept = self
-            .faults
-            .iter()
-            .filter(|action| !is_removed(action))
-            .cloned()
-            .collect_vec();
+    /// Tries to take the steps after stabilisation without it.
+    fn remove_stabilisation(&mut self) {
+        let model = self.ground.model;
+        if self.ending_seed.is_none() || self.is_stopped() {
+            return;
+        }
+        let mut position = self.start.walk.position.clone();
+        for action in &self.faults {
+            position.take(action);
+        }
+        let mut state = position.state;
+        let mut actions = self.faults.clone();
+        for (number, step) in (1..).zip(&self.steps).skip(self.faults.len()) {
+            if let Step::Actors(action) | Step::Timed { action, .. } = step
+                && !model.is_held_back(&state, step)
+            {
+                actions.push(action.clone());
+            }
+            // The last step may be the one that panics.
+            if number < self.steps.len() {
+                let Some(next) = model.next_state(&state, step.clone()) else {
+                    return;
+                };
+                state = next;
+            }
+        }
+        let ending_seed = self.ending_seed.take();
+        match self.attempt(self.start.clone(), &actions) {
+            Some(shown) => self.keep(shown),
+            None => self.ending_seed = ending_seed,
+        }
+    }
+
+    fn remove_actors(&mut self) {
+        for id in (0..self.ground.model.model.actors.len()).rev() {
+            self.remove_all(|action| actor_of(action) == Some(Id::from(id)));
+        }
+    }
+
+    /// Tries to do without each kind of message and each kind of timer, and without crashes.
+    fn remove_kinds(&mut self) {
+        let mut kinds = Kinds::default();
+        let mut kind_of = |action: &Action| -> Option<Rc<str>> {
+            match action {
+                ActorModelAction::Deliver { msg: key, .. } | ActorModelAction::Timeout(_, key) => {
+                    Some(kinds.of(key))
+                }
+                ActorModelAction::Crash(_) => Some("a crash".into()),
+                _ => None,
+            }
+        };
+        let all = self.faults.iter().filter_map(&mut kind_of);
+        for kind in all.unique().collect_vec() {
+            self.remove_all(|action| kind_of(action).as_ref() == Some(&kind));
+        }
+    }
+
+    fn remove_all(&mut self, mut is_removed: impl FnMut(&Action) -> bool) {
+        let mut kept = self.faults.clone();
+        kept.retain(|action| !is_removed(action));
         if kept.len() < self.faults.len() {
             self.improves(self.start.clone(), &kept);
         }
@@ -240,32 +240,72 @@ impl<'a> Shrinker<'a> {
         }
     }
 
-    /// Tries to remove each part of `size` consecutive actions.
-    fn remove_parts(&mut self, size: usize) {
+    /// The number of the unit to which each action belongs.
+    fn units(&mut self, unit: Unit) -> Vec<Option<usize>> {
+        match unit {
+            Unit::Step => (0..self.faults.len()).map(Some).collect(),
+            Unit::Episode => {
+                self.effort += self.faults.len();
+                episodes(self.start.walk.position.clone(), &self.faults)
+            }
+        }
+    }
+
+    /// Tries to remove each part of `size` consecutive units.
+    fn remove_parts(&mut self, unit: Unit, size: usize) {
+        if self.is_stopped() {
+            return;
+        }
+        let mut units = self.units(unit);
         let mut prefix = self.start.clone();
+        let mut taken = 0;
         let mut first = 0;
-        while first < self.faults.len() && !self.is_stopped() {
-            let end = self.faults.len().min(first + size);
-            let rest = self.faults[end..].to_vec();
-            if self.improves(prefix.clone(), &rest) {
-                continue;
-            }
-            // The last action may be the one that panics.
-            if end == self.faults.len() {
-                return;
-            }
-            for action in self.faults[first..end]
-                .iter()
-                .take_while(|_| !self.is_stopped())
-            {
+        while let Some(begin) = units.iter().position(|it| *it == Some(first)) {
+            for action in &self.faults[taken..begin] {
+                if self.is_stopped() {
+                    return;
+                }
+                self.effort += 1;
                 prefix.take(action);
             }
-            first = end;
+            taken = begin;
+            let mut rest = Vec::new();
+            for (action, number) in self.faults.iter().zip(&units).skip(begin) {
+                if number.is_none_or(|it| !(first..first + size).contains(&it)) {
+                    rest.push(action.clone());
+                }
+            }
+            if self.improves(prefix.clone(), &rest) {
+                units = self.units(unit);
+            } else {
+                first += size;
+            }
         }
     }
 
     /// Continues `prefix` with `rest`, and keeps the result if it is a shorter counterexample.
-    fn improves(&mut self, mut follower: Follower<'a>, rest: &[Action]) -> bool {
+    fn improves(&mut self, prefix: Follower<'a>, rest: &[Action]) -> bool {
+        let Some(shown) = self.attempt(prefix, rest) else {
+            return false;
+        };
+        let is_shorter = faults_of(&shown.steps).len() < self.faults.len();
+        if is_shorter {
+            self.keep(shown);
+        }
+        is_shorter
+    }
+
+    fn keep(&mut self, shown: Counterexample) {
+        self.faults = faults_of(&shown.steps);
+        self.steps = shown.steps;
+        self.panic = shown.panic;
+    }
+
+    /// Continues `follower` with `rest`, and returns the run if it is a counterexample.
+    fn attempt(&mut self, mut follower: Follower<'a>, rest: &[Action]) -> Option<Counterexample> {
+        if self.is_stopped() {
+            return None;
+        }
         let mut ending = None;
         // The model may also panic in a state that the walk did not reach.
         let followed = catch_unwind(AssertUnwindSafe(|| {
@@ -274,15 +314,14 @@ impl<'a> Shrinker<'a> {
                 follower.walk.finish(ending);
             }
         }));
+        self.effort += ending.as_ref().map_or(0, |it| it.steps.len());
         let walk = follower.walk;
-        let (steps, panic) = match (followed, &self.panic) {
+        match (followed, &self.panic) {
             (Ok(()), None) => {
-                let Some(shown) = walk.shown.iter().find(|it| walk.is_decisive(it)).copied() else {
-                    return false;
-                };
+                let shown = *walk.shown.iter().find(|it| walk.is_decisive(it))?;
                 let mut steps = walk.into_steps(ending);
                 steps.truncate(shown.length);
-                (steps, None)
+                Some(Counterexample { steps, panic: None })
             }
             (Err(panic), Some(wanted)) => {
                 let trying = walk.trying(ending.as_ref());
@@ -291,20 +330,17 @@ impl<'a> Shrinker<'a> {
                     is_in_step: trying.is_some(),
                 };
                 if !is_same_panic(&failure.message, &wanted.message) {
-                    return false;
+                    return None;
                 }
                 let mut steps = walk.into_steps(ending);
                 steps.extend(trying);
-                (steps, Some(failure))
+                Some(Counterexample {
+                    steps,
+                    panic: Some(failure),
+                })
             }
-            _ => return false,
-        };
-        let faults = faults_of(&steps);
-        if faults.len() >= self.faults.len() {
-            return false;
+            _ => None,
         }
-        (self.steps, self.faults, self.panic) = (steps, faults, panic);
-        true
     }
 
     /// Takes `rest` as far as it can. Returns the walk's ending, if the counterexample has one.
@@ -313,6 +349,7 @@ impl<'a> Shrinker<'a> {
             if self.is_stopped() || follower.walk.is_decided() {
                 return None;
             }
+            self.effort += 1;
             follower.follow(action, &mut self.kinds);
         }
         let random = Rng::with_seed(self.ending_seed?);

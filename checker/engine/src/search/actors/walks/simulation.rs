@@ -276,10 +276,9 @@ impl Simulation<'_> {
                     continue;
                 }
                 if !property.condition.witness_is_example() {
-                    monitor.announce_phase(
-                        total.progress,
-                        format!("shrinking a counterexample to {:?}", property.name),
-                    );
+                    self.settings.announce(property.name, property.expected);
+                    let phase = format!("shrinking a counterexample to {:?}", property.name);
+                    monitor.enter(total.progress, phase);
                     evidence.steps =
                         shrink(self.ground, index, &evidence.steps, evidence.ending_seed);
                 }
@@ -290,7 +289,8 @@ impl Simulation<'_> {
         let facts = self.apply_refusal(facts, &mut verdicts);
         let panic = total.panic.take().map(|caught| {
             panics::raise_if_own(&caught.message);
-            monitor.announce_phase(total.progress, "shrinking the run to a panic".to_owned());
+            self.settings.announce("no panic", true);
+            monitor.enter(total.progress, "shrinking the run to a panic".to_owned());
             let caught = shrink_panic(self.ground, caught);
             Panic {
                 message: caught.message,
