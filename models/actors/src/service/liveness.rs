@@ -105,6 +105,7 @@ fn is_ready<L: Log>(running: &Running<'_, Participant<L>>, scenario: &Scenario) 
 enum Unstable {
     NotRunning,
     NoLeader,
+    IsCutOff(ProcessId),
     Commits(ProcessId),
     ChangesMembers(ProcessId),
     Transfers(ProcessId),
@@ -142,9 +143,11 @@ fn stable_leader<'a, L: Log>(
         .filter(|it| !scenario.is_cut_off(it.id) && !scenario.is_deaf(it.id))
         .collect();
     let leaders = servers.iter().filter_map(|it| Some((it, it.leader?)));
-    let (leader, role) = leaders
-        .max_by_key(|(it, _)| it.term)
-        .ok_or(Unstable::NoLeader)?;
+    let Some((leader, role)) = leaders.max_by_key(|(it, _)| it.term) else {
+        let mut all = running.iter().filter_map(|(_, it)| it.server());
+        let unreachable = all.find(|it| it.leader.is_some());
+        return Err(unreachable.map_or(Unstable::NoLeader, |it| Unstable::IsCutOff(it.id)));
+    };
     if leader.commit < leader.last {
         return Err(Unstable::Commits(leader.id));
     }
@@ -189,6 +192,7 @@ impl Display for Unstable {
             Self::ChangesMembers(id) => (id, "leads, but its membership change has not ended"),
             Self::Transfers(id) => (id, "leads, but its transfer of leadership has not ended"),
             Self::IsRemoved(id) => (id, "leads, although it is no member"),
+            Self::IsCutOff(id) => (id, "still leads, although it hears from no quorum"),
             Self::Commits(id) => (id, "leads, but has not committed its whole log"),
             Self::Lags(lag) => return lag.fmt(f),
         };

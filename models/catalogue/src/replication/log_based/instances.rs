@@ -64,6 +64,21 @@ pub fn all() -> Vec<Instance<Parameters>> {
         )
         .searched_by(Search::Subsumption),
         Instance::new(
+            "overwritten",
+            "a write is overwritten while a follower catches up",
+            Parameters {
+                reads: ReadOf::Local,
+                scenario: Scenario {
+                    clients: workloads(&["0:wx,wx/1:rx"]),
+                    keeps: vec![SEQUENTIAL, Available, Convergent],
+                    restarts: false,
+                    ..Scenario::of_consensus(1)
+                },
+                ..Parameters::default()
+            },
+        )
+        .searched_by(Search::Subsumption),
+        Instance::new(
             "crash",
             "processes restart; 2 processes",
             Parameters {

@@ -97,6 +97,20 @@ pub fn all() -> Vec<Instance<Parameters>> {
         )
         .searched_by(Search::Subsumption),
         Instance::new(
+            "overwritten",
+            "a write is overwritten while a replica catches up",
+            Parameters {
+                objects: Kind::Register,
+                scenario: Scenario {
+                    clients: workloads(&["0:wx,wy,wx/1:ry,rx"]),
+                    keeps: vec![SEQUENTIAL, AtOnce, Convergent],
+                    ..Scenario::default()
+                },
+                ..Parameters::default()
+            },
+        )
+        .searched_by(Search::Subsumption),
+        Instance::new(
             "gone-for-good",
             "a permanent crash prevents convergence, as updates are not relayed",
             Parameters {

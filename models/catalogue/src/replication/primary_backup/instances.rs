@@ -121,6 +121,22 @@ pub fn all() -> Vec<Instance<Parameters>> {
         )
         .searched_by(Search::Subsumption),
         Instance::new(
+            "overwritten",
+            "a write is overwritten while a backup catches up",
+            Parameters {
+                processes: 2,
+                replication: Acknowledgement::Asynchronous,
+                reads: ReadAt::Any,
+                scenario: Scenario {
+                    clients: workloads(&["0:wx,wy,wx/1:ry,rx"]),
+                    keeps: vec![SEQUENTIAL, Available, Convergent],
+                    ..Scenario::default()
+                },
+                ..Parameters::default()
+            },
+        )
+        .searched_by(Search::Subsumption),
+        Instance::new(
             "catching-up",
             "a backup catches up on missed writes, one of them overwritten",
             Parameters {

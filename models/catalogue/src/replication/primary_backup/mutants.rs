@@ -69,7 +69,7 @@ pub fn all() -> Vec<Mutant<Registers, dyn Rules>> {
                 "sequential",
                 "a backup serves reads while it is catching up",
             )
-            .at("catching-up"),
+            .at("overwritten"),
         Code::rewriting(|_, _, effects| {
             unforced(effects, |record| matches!(record, Record::Write { .. }))
         })

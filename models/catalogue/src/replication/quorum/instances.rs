@@ -280,6 +280,31 @@ pub fn all() -> Vec<Instance<Parameters>> {
         )
         .searched_by(Search::Subsumption),
         Instance::new(
+            "overwritten",
+            "a write is overwritten while a replica catches up",
+            Parameters {
+                read_quorum: 1,
+                write_quorum: 1,
+                tags: TagsFrom::Clock,
+                read_repair: ReadRepair::Background,
+                hinted_handoff: true,
+                scenario: Scenario {
+                    clients: workloads(&["0:wx,wy,wx/1:ry,rx"]),
+                    keeps: vec![
+                        READ_YOUR_WRITES_IN_ONE_ORDER,
+                        MONOTONIC_READS_IN_ONE_ORDER,
+                        WRITES_FOLLOW_READS,
+                        AtOnce,
+                        Convergent,
+                    ],
+                    lost_writes: None,
+                    ..Scenario::default()
+                },
+                ..Parameters::default()
+            },
+        )
+        .searched_by(Search::Subsumption),
+        Instance::new(
             "cut",
             "a permanent partition blocks the minority",
             Parameters {

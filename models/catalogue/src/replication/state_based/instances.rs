@@ -136,6 +136,26 @@ pub fn all() -> Vec<Instance<Parameters>> {
         )
         .searched_by(Search::Subsumption),
         Instance::new(
+            "overwritten",
+            "a write is overwritten while a replica catches up",
+            Parameters {
+                objects: Kind::Register,
+                scenario: Scenario {
+                    clients: workloads(&["0:wx,wy,wx/1:ry,rx"]),
+                    keeps: vec![
+                        READ_YOUR_WRITES_IN_ONE_ORDER,
+                        MONOTONIC_READS_IN_ONE_ORDER,
+                        WRITES_FOLLOW_READS,
+                        AtOnce,
+                        Convergent,
+                    ],
+                    ..Scenario::default()
+                },
+                ..Parameters::default()
+            },
+        )
+        .searched_by(Search::Subsumption),
+        Instance::new(
             "gone-for-good",
             "a permanent crash; the survivors relay the crashed process's updates",
             Parameters {

@@ -2,6 +2,8 @@
 //!
 //! `../model.rs` says which faults every instance has.
 
+use std::num::NonZeroU16;
+
 use quorate_checker::Search;
 use quorate_checker::instances::{Instance, Sentence};
 
@@ -68,6 +70,26 @@ pub fn all() -> Vec<Instance<Parameters>> {
             },
         )
         .showing(SAFETY),
+        Instance::new(
+            "overwritten",
+            "a write is overwritten while a copy catches up",
+            Parameters {
+                processes: NonZeroU16::new(2).expect("it is 2"),
+                scenario: Scenario {
+                    clients: workloads(&["0:wx,wy,wx/1:ry,rx", "1:wx,wy,wx/0:ry,rx"]),
+                    keeps: vec![
+                        READ_YOUR_WRITES_IN_ONE_ORDER,
+                        MONOTONIC_READS_IN_ONE_ORDER,
+                        WRITES_FOLLOW_READS,
+                        Available,
+                        Convergent,
+                    ],
+                    ..Scenario::default()
+                },
+                ..Parameters::default()
+            },
+        )
+        .searched_by(Search::Subsumption),
         Instance::new(
             "cut",
             "a permanent partition; all processes stay available",

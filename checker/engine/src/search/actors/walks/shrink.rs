@@ -5,7 +5,8 @@
 //! [episodes](super::episodes), and at last single steps.
 //!
 //! Only steps before stabilisation are removed. If a violation does not need the stabilisation, the
-//! later steps become such steps. Otherwise they are drawn again from their seed.
+//! later steps become such steps. Otherwise they are drawn again from their seed. If the run is still long,
+//! short new walks may find the violation again, and are shrunk in their turn.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
@@ -17,6 +18,7 @@ use stateright::Model;
 use stateright::actor::{ActorModelAction, Id};
 
 use super::episodes::episodes;
+use super::faults::Faults;
 use super::follower::{Follower, Kinds};
 use super::position::delivered;
 use super::stable_phase::{Ending, Step};
@@ -27,6 +29,10 @@ use crate::search::actors::model::step::actor_of;
 use crate::search::panics::{self, panic_message};
 use crate::search::simulate::SHRINKING_STEPS_MAX;
 
+/// A counterexample to safety with fewer steps needs no new walk.
+const SHORT: usize = 100;
+/// The number of steps of such a walk.
+const NEW_WALK_STEPS: usize = 400;
 /// A longer run drops the messages that it does not need. Reports and Explorers try each message in
 /// each state, so their time would otherwise grow with the cube of its length. This affects only
 /// speed.
@@ -47,6 +53,7 @@ struct Shrinker<'a> {
     kinds: Kinds,
     /// The number of steps that all attempts have taken.
     effort: usize,
+    effort_max: usize,
     /// The shortest counterexample so far, and its actions before stabilisation.
     steps: Vec<Step>,
     faults: Vec<Action>,
@@ -88,7 +95,14 @@ pub fn shrink(ground: &Ground<'_>, property: usize, steps: &[Step], ending_seed:
     walk.judge_only(property);
     walk.observe();
     let mut shrinker = Shrinker::new(ground, walk, steps.to_vec(), ending_seed);
-    shrinker.run();
+    if ground.properties[property].condition.is_liveness() {
+        shrinker.run();
+    } else {
+        shrinker.effort_max = SHRINKING_STEPS_MAX / 2;
+        shrinker.run();
+        shrinker.effort_max = SHRINKING_STEPS_MAX;
+        shrinker.try_new_walks();
+    }
     if shrinker.faults.len() > WITHOUT_DROPS_MAX
         && ground.model.is_lossy()
         && ground.scopes.hide_network(ground.properties, false)
@@ -132,6 +146,7 @@ impl<'a> Shrinker<'a> {
             ending_seed: (faults.len() < steps.len()).then_some(ending_seed),
             kinds: Kinds::default(),
             effort: 0,
+            effort_max: SHRINKING_STEPS_MAX,
             steps,
             faults,
             panic: None,
@@ -159,8 +174,39 @@ impl<'a> Shrinker<'a> {
         }
     }
 
+    fn try_new_walks(&mut self) {
+        let Ground {
+            scopes, properties, ..
+        } = self.ground;
+        let reads_network = !scopes.hide_network(properties, false);
+        let mut seeds = Rng::with_seed(0);
+        while self.steps.len() >= SHORT && !self.is_stopped() {
+            let mut walk = self.start.walk.clone();
+            let mut faults =
+                Faults::new(&walk.position, seeds.fork(), NEW_WALK_STEPS, reads_network);
+            // The model may panic in a state that no earlier walk has reached.
+            let walked = catch_unwind(AssertUnwindSafe(|| walk.suffer(&mut faults)));
+            self.effort += NEW_WALK_STEPS;
+            if walked.is_err() || !walk.is_decided() {
+                continue;
+            }
+            let mut rival = Self::new(
+                self.ground,
+                self.start.walk.clone(),
+                walk.into_steps(None),
+                0,
+            );
+            rival.effort = self.effort;
+            rival.run();
+            self.effort = rival.effort;
+            if rival.steps.len() < self.steps.len() {
+                *self = rival;
+            }
+        }
+    }
+
     fn is_stopped(&self) -> bool {
-        self.effort > SHRINKING_STEPS_MAX || self.ground.is_stopped()
+        self.effort > self.effort_max || self.ground.is_stopped()
     }
 
     /// Tries to take the steps after stabilisation without it.
