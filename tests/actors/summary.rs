@@ -26,6 +26,7 @@ multi-paxos deployed: no-timer-reset refusal-resets-timer slow-heartbeat
 multi-paxos five-acceptors: leaks-window
 multi-paxos two-slots: adopts-no-ops adopts-the-lowest-vote adopts-another-command
 multi-paxos lost-votes: skips-phase-1
+multi-paxos split-accepts: acknowledges-any-ballot
 ";
 
 /// Whether a check finds a run in which the model's mutant violates the property that it should.

@@ -201,9 +201,9 @@ pub fn rollbacks<S: LogSize>() -> Vec<LogInstance<S>> {
             search(
                 "rollback",
                 "a follower restarts from an earlier disk, and is reminded of an entry",
-                rolled_back(),
+                rolled_back().live(),
             )
-            .taking(0.1),
+            .taking(0.5),
             search(
                 "rollback-and-election",
                 "that follower elects a leader that lacks a committed entry",

@@ -3,6 +3,7 @@
 use std::fmt::{self, Display};
 use std::time::Duration;
 
+use itertools::Itertools;
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::replicated_log::{Index, Membership, Stage};
 use quorate_actors::settings::CLIENT_RETRY;
@@ -12,6 +13,7 @@ use super::client::{LAST_STEPS, PAUSE};
 use super::history::Record;
 use super::logs::Log;
 use super::participant::Participant;
+use super::rollbacks::STOPS_OR_AGREES;
 use super::scenario::{FIRST_LEADER, Scenario};
 use super::state::{State, Timer};
 use super::view::View;
@@ -31,12 +33,21 @@ pub fn add_goals<L: Log, H: Record<L>>(check: Check<L, H>, scenario: &Scenario) 
             Liveness::eventually_always(RESPONDS, clients_are_finished),
         );
     }
+    if scenario.rolled_back.is_some() {
+        let own = scenario.clone();
+        goals = vec![Liveness::eventually_always(
+            STOPS_OR_AGREES,
+            move |running| stops_or_agrees(running, &own),
+        )];
+    }
 
     // Endless retries could hide a response that is never sent. A stable leader therefore gets a
     // request only once more.
     let own = scenario.clone();
     let mut check = check.resolution(scenario.settings.resolution()).due(
         move |running, _, timer| match timer {
+            // A stopped server would make the clients retry forever.
+            Timer::Retry | Timer::LastRetry if own.rolled_back.is_some() => false,
             Timer::Retry => !is_ready(running, &own),
             Timer::LastRetry => is_ready(running, &own),
             Timer::Transfer | Timer::Reconfigure => false,
@@ -72,7 +83,9 @@ pub fn add_goals<L: Log, H: Record<L>>(check: Check<L, H>, scenario: &Scenario) 
 }
 
 fn goal_names(scenario: &Scenario) -> Vec<&'static str> {
-    if scenario.scripts.is_empty() {
+    if scenario.rolled_back.is_some() {
+        vec![STOPS_OR_AGREES]
+    } else if scenario.scripts.is_empty() {
         vec![CATCHES_UP]
     } else {
         vec![RESPONDS, CATCHES_UP]
@@ -93,6 +106,20 @@ pub fn describe_goals<L: Log, H: Record<L>>(
 
 fn clients_are_finished<L: Log>(running: &Running<'_, Participant<L>>) -> bool {
     !running.iter().any(|(_, state)| state.is_unfinished())
+}
+
+/// A follower can raise an alarm only if its leader sends it the proof. A leader of Multi-Paxos
+/// whose log ends before a follower's chosen slots has none until its next command.
+fn stops_or_agrees<L: Log>(running: &Running<'_, Participant<L>>, scenario: &Scenario) -> bool {
+    let mut states = running.iter().filter_map(|(_, it)| it.protocol());
+    let servers = running.iter().filter_map(|(_, it)| it.server()).collect_vec();
+    let lacks_proof = servers.iter().any(|leader| {
+        leader.leader.is_some() && servers.iter().any(|it| it.term == leader.term && it.commit > leader.last)
+    });
+    let agree = servers.iter().map(|it| it.applied).all_equal();
+    states.any(|it| L::alarm(it).is_some())
+        || lacks_proof
+        || agree && stable_leader(running, scenario).is_ok()
 }
 
 /// Whether a stable leader has no reason to refuse a request.

@@ -22,6 +22,7 @@ use super::view::View;
 pub const KEEPS_COMMITTED: &str = "a running server never replaces an entry that it has committed";
 pub const STOPS_AT_CONFLICT: &str = "a server stops if a leader contradicts a committed entry";
 pub const STOPS_AT_REMINDER: &str = "a server that is reminded of an entry that it has lost stops";
+pub const STOPS_OR_AGREES: &str = "a server stops, or all servers agree and catch up";
 
 /// What a server reports to the history.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]

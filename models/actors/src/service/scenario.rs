@@ -190,7 +190,7 @@ pub enum ScenarioError {
     #[error("`drift` needs leases, and must be less than 100 percent")]
     Drift,
     #[error(
-        "`rolled-back` needs atomic disks, and excludes snapshots, transfers, changes of members, leases and liveness"
+        "`rolled-back` needs atomic disks, and excludes snapshots, transfers, changes of members and leases"
     )]
     Rollback,
     #[error("`log-commands` needs `rolled-back`")]
@@ -336,7 +336,7 @@ impl Scenario {
         }
         let has_operator =
             !self.compacting.is_empty() || self.transfer_to.is_some() || self.changes_members();
-        let has_more = has_operator || self.leases || self.live || self.lost_writes.is_some();
+        let has_more = has_operator || self.leases || self.lost_writes.is_some();
         if self.rolled_back.is_some() && has_more {
             return Err(ScenarioError::Rollback);
         }

@@ -133,7 +133,7 @@ impl<L: Log> Server<L> {
 
     /// Saves and returns the disk at the end of the prefix.
     fn save_first_disk(&self, out: &mut Out<Self>) -> Option<Storage<L>> {
-        self.save(self.start.disk.clone(), out);
+        self.save(&self.start.state, self.start.disk.clone(), out);
         Some(Storage::Server(self.start.disk.clone()))
     }
 
@@ -141,8 +141,9 @@ impl<L: Log> Server<L> {
         self.scenario.rolled_back.map(server_id) == Some(self.id)
     }
 
-    fn save(&self, disk: L::Durable, out: &mut Out<Self>) {
-        if self.is_rolled_back() {
+    /// Only the disks of the scenario's own terms are copied, so that the rollbacks end.
+    fn save(&self, state: &L::State, disk: L::Durable, out: &mut Out<Self>) {
+        if self.is_rolled_back() && L::view(self.id, state).term <= self.last_term {
             out.send(self.id.index().into(), Message::Restore(disk.records()));
         }
         out.save(Storage::Server(disk));
@@ -430,7 +431,7 @@ impl<L: Log> Server<L> {
                 }
                 Command::SetTimer(timer, range) => self.set_timer(state, timer, range, out),
                 Command::CancelTimer(timer) => cancel(Timer::new(timer), out),
-                Command::Save(disk) => self.save(disk, out),
+                Command::Save(disk) => self.save(state, disk, out),
                 Command::ChooseRandom(key, options) => out.choose_random(key, options),
                 Command::Send(..) => unreachable!("a node sends no requests"),
             }

@@ -9,6 +9,7 @@ pub const IGNORES_CHUNKS: &str = "CheckQuorum ignores the responses to a snapsho
 pub const SUSPECTS: &str =
     "a follower raises an alarm at every reminder, without looking at its log";
 pub const IGNORES_REMINDERS: &str = "a follower raises no alarm at the reminder of a lost entry";
+pub const NEVER_REMINDS: &str = "a leader never reminds a follower of its acknowledgement";
 pub const FORGETS_COMMITS: &str =
     "a server forgets its commit index when a later leader sends entries";
 pub const NEW_SESSIONS: &str =

@@ -7,10 +7,14 @@ use quorate_actors::assertions::leaders::WITHIN_LIMITS;
 use quorate_actors::logs::alarms::NO_ALARM;
 use quorate_actors::logs::mutants::Machine;
 use quorate_actors::logs::mutants::properties::{APPLIES, REACHED_APPLY, SETTLES};
-use quorate_actors::logs::mutants::summaries::{FORGETS_COMMITS, IGNORES_REMINDERS, SUSPECTS};
+use quorate_actors::logs::mutants::summaries::{
+    FORGETS_COMMITS, IGNORES_REMINDERS, NEVER_REMINDS, SUSPECTS,
+};
 use quorate_actors::logs::mutants::timers::leak;
 use quorate_actors::mutants::{Ranges, Timers, received};
-use quorate_actors::service::rollbacks::{KEEPS_COMMITTED, STOPS_AT_CONFLICT, STOPS_AT_REMINDER};
+use quorate_actors::service::rollbacks::{
+    KEEPS_COMMITTED, STOPS_AT_CONFLICT, STOPS_AT_REMINDER, STOPS_OR_AGREES,
+};
 use quorate_actors::{with_constant, with_rule, wrong_rule};
 
 use super::super::assertions as asserted;
@@ -174,6 +178,12 @@ pub fn on_clients_machine() -> Mutants<Machine> {
                 "a follower goes on after a leader has contradicted a chosen value",
             )
             .at("rollback-and-election"),
+        Bug::<Machine>::rewriting(|_, _, mut all| {
+            all.retain(|it| !matches!(it, Effect::Send { message: Message::Reminder { .. }, .. }));
+            all
+        })
+        .named("never-reminds", STOPS_OR_AGREES, NEVER_REMINDS)
+        .at("rollback"),
         Bug::<Machine>::tampering(forgets_commits)
             .named("new-leader-resets-commits", KEEPS_COMMITTED, FORGETS_COMMITS)
             .at("rollback-and-election"),

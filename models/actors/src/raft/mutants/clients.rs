@@ -7,12 +7,16 @@ use quorate::raft::{
 use quorate_actors::logs::alarms::NO_ALARM;
 use quorate_actors::logs::mutants::Machine;
 use quorate_actors::logs::mutants::properties::LINEARIZABLE;
-use quorate_actors::logs::mutants::summaries::{FORGETS_COMMITS, IGNORES_REMINDERS, SUSPECTS};
-use quorate_actors::service::rollbacks::{KEEPS_COMMITTED, STOPS_AT_CONFLICT, STOPS_AT_REMINDER};
+use quorate_actors::logs::mutants::summaries::{
+    FORGETS_COMMITS, IGNORES_REMINDERS, NEVER_REMINDS, SUSPECTS,
+};
+use quorate_actors::service::rollbacks::{
+    KEEPS_COMMITTED, STOPS_AT_CONFLICT, STOPS_AT_REMINDER, STOPS_OR_AGREES,
+};
 use quorate_actors::{with_constant, wrong_rule};
 
 use super::super::assertions::names;
-use super::{Bug, Effects, Mutants, Raft};
+use super::{Bug, Effects, Mutants, Raft, unsent};
 
 /// The bugs that need no particular state machine.
 pub fn on_any_machine<M: StateMachine>() -> Mutants<M> {
@@ -81,6 +85,11 @@ pub fn on_clients_machine() -> Mutants<Machine> {
                 "a follower lets a leader replace an entry that it has committed",
             )
             .at("rollback-and-election"),
+        Bug::<Machine>::rewriting(|_, _, all| {
+            unsent(all, |it| matches!(it, Message::Reminder { .. }))
+        })
+        .named("never-reminds", STOPS_OR_AGREES, NEVER_REMINDS)
+        .at("rollback"),
         Bug::<Machine>::tampering(forgets_commits)
             .named(
                 "new-leader-resets-commits",
