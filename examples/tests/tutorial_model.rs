@@ -143,3 +143,15 @@ fn a_request_that_is_not_admitted_has_no_effect() {
 fn a_request_to_an_unknown_process_is_refused() {
     let _ = ProtocolModel::new(HighWater).request(ProcessId(3), 1);
 }
+
+#[test]
+fn a_read_of_the_mark_misses_a_write_as_the_page_shows() {
+    let mut model = Command::new(env!("CARGO_BIN_EXE_tutorial-reads"));
+    let (status, printed) = status_and_text(model.arg("check"));
+    assert_eq!(status, 1, "{printed}");
+    let (_, step) = PAGE.split_once("## 5. Check reads").unwrap();
+    let (_, shown) = step.split_once("```text\n").unwrap();
+    for line in shown.lines().take_while(|it| *it != "```") {
+        printed.assert_contains(line.trim_end_matches('…'));
+    }
+}

@@ -11,6 +11,7 @@ mod check;
 mod confirmation;
 mod diagrams;
 mod disks;
+mod driver;
 mod explore;
 mod flags;
 mod guide;
@@ -161,6 +162,15 @@ fn bad_arguments_are_refused_with_their_cause() {
             "needs --lost-writes none",
         ),
         ("check raft --entries 0", "--entries"),
+        ("check driver --effects 0", "--effects"),
+        (
+            "check multi-paxos --split-batch chosen --servers 2",
+            "needs 3 servers",
+        ),
+        (
+            "check raft --instance rollback --lost-writes lazy",
+            "needs atomic disks",
+        ),
         (
             "check raft --deep --terms 1",
             "--deep applies to the default checks",

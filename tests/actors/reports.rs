@@ -165,3 +165,60 @@ fn the_manual_has_the_worst_cases_that_the_checker_prints() {
         assert_eq!(Vec::from_iter(times), cells[2..4], "{size}");
     }
 }
+
+#[test]
+fn a_violated_assertion_marks_the_faulty_message_and_gives_all_its_fields() {
+    failure("multi-paxos --mutant acknowledges-gaps").assert_contains_all(&[
+        "server 2 violates this assertion: begins as voter",
+        "✗ sends Accepted(ballot 3, up to slot 1) to server 1",
+        r#"{"Accepted":{"ballot":3,"through":1,"round":0}}"#,
+    ]);
+}
+
+#[test]
+fn a_violated_assertion_describes_the_last_step_of_its_run_also_with_symmetry() {
+    for arguments in [
+        "multi-paxos --mutant acknowledges-gaps",
+        "multi-paxos --mutant acknowledges-gaps --servers 3 --lost-writes none",
+    ] {
+        let (_, report) = crate::report(arguments);
+        let mut properties = report["properties"].as_array().unwrap().iter();
+        let violated = properties.find(|it| it["holds"] == false).unwrap();
+        let steps = violated["counterexample"]["steps"].as_array().unwrap();
+        let last = steps.last().unwrap()["action"].as_str().unwrap();
+        let (receiver, message) = last.split_once(" receives ").unwrap();
+        violated["reason"].to_string().assert_contains_all(&[
+            &format!("In step {}, {receiver} violates", steps.len()),
+            &format!("receives {message}"),
+        ]);
+    }
+}
+
+#[test]
+fn a_run_that_misses_a_goal_says_who_waits_for_what() {
+    for (mutant, wait) in [
+        (
+            "2pc --mutant no-inquiry",
+            "participant 1 has voted Yes on t1.1, and knows no outcome",
+        ),
+        (
+            "paxos --mutant promises-once",
+            "proposer 0 knows no chosen value, and waits for more promises",
+        ),
+        (
+            "raft --mutant needs-all-servers",
+            "waits as the leader to commit index 1. Its own disk has synced",
+        ),
+    ] {
+        failure(mutant).assert_contains(wait);
+    }
+}
+
+#[test]
+fn a_timer_that_is_held_back_does_not_fire_and_repeated_rounds_are_folded() {
+    failure("multi-paxos --mutant campaigns-once").assert_contains_all(&[
+        "client 1's timer LastRetry is held back",
+        "waits for more promises in ballot 2",
+        "steps that repeat earlier ones",
+    ]);
+}

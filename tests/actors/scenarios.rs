@@ -250,7 +250,7 @@ fn a_bad_scenario_is_refused_with_its_cause() {
         ("--rounds", "would hide stale reads"),
         ("--commands 2", "use --clients"),
         ("--batches", "at least two clients"),
-        ("--clients none --stranger", "a stranger needs a client"),
+        ("--clients none --stranger", "stale entries need a client"),
         ("--mutant figure-8", "omit --scenario"),
     ] {
         exits_with(2, &format!("check raft --scenario reads {flags}")).assert_contains(cause);

@@ -156,3 +156,14 @@ fn the_walks_of_the_summary_find_the_listed_mutants() {
         Running::watch_both(command(&walks)).says("has found a violation");
     }
 }
+
+#[test]
+fn a_violation_is_announced_and_its_walk_is_shrunk_to_a_few_servers_and_terms() {
+    let text = exits_with(
+        1,
+        "simulate raft --mutant votes-twice --seeds 40 --threads 1",
+    );
+    text.assert_contains("has found a violation of “");
+    let steps = after(&text, "#/steps/").split('/').count();
+    assert!(steps < 50, "{text}");
+}

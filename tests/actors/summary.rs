@@ -240,7 +240,8 @@ fn the_list_has_a_command_for_each_check_and_begins_with_the_three_main_protocol
     let listed = crate::exits_with(0, "--list");
     let commands = Vec::from_iter(listed.lines().map(|it| it.split_once("actors ").unwrap().1));
     let checks = FAMILIES.iter().map(|it| it.checks().unwrap().rows.len());
-    assert_eq!(commands.len(), checks.sum::<usize>());
+    // The driver has one more.
+    assert_eq!(commands.len(), checks.sum::<usize>() + 1);
     let first = commands[..6].iter().map(|it| it.split(' ').nth(1).unwrap());
     assert_eq!(BTreeSet::from_iter(first), ["2pc", "paxos", "raft"].into());
     let needs_no_quotes = |it: char| it.is_ascii_alphanumeric() || " -=.,".contains(it);
@@ -259,7 +260,8 @@ fn the_list_has_a_command_for_each_check_and_begins_with_the_three_main_protocol
 fn each_command_of_the_verbose_run_repeats_its_check() {
     let printed = crate::exits_with(0, "--verbose");
     let checks = Vec::from_iter(printed.lines().filter_map(|it| it.strip_prefix("passed ")));
-    assert_eq!(checks.len(), default_run().len(), "{printed}");
+    // The driver has one more.
+    assert_eq!(checks.len(), default_run().len() + 1, "{printed}");
     for check in checks {
         let (figures, command) = check.split_once("actors ").unwrap();
         let repeated = crate::exits_with(0, &format!("{command} --threads 1"));
@@ -286,7 +288,7 @@ fn json_has_the_lines_of_the_table_and_begins_with_one_of_each_model() {
     for (model, first) in models().iter().zip(&printed) {
         assert_eq!(first.0, model.entry.name());
     }
-    let mut expected = BTreeSet::new();
+    let mut expected = BTreeSet::from([("driver".to_owned(), "default".to_owned())]);
     for row in [default_run(), deep_rows()].concat() {
         if !matches!(row.method, Method::Sample(_) | Method::Walks { .. }) {
             expected.insert((row.model.entry.name().to_owned(), row.instance.to_owned()));

@@ -1,5 +1,6 @@
 //! The programs in `examples/`. The tutorial has its own suites, in `examples/tests/`.
 
+mod chain;
 mod election;
 mod lease;
 mod noraft;

@@ -7,6 +7,7 @@ use quorate::protocol::{Pending, ProcessId, ProcessSet, Release};
 use quorate::replication::Response;
 use quorate::replication::quorum::{Message, Phase, Published, State as Memory, Version};
 use quorate_actors::adapter;
+use quorate_actors::clients::Request;
 use quorate_checker::check::AnyModel;
 use quorate_models::replication::family::{ModelParameters, Object};
 use quorate_models::replication::objects::Reply;
@@ -14,7 +15,7 @@ use quorate_models::replication::quorum::Registers;
 use quorate_models::replication::quorum::parameters::{Parameters, ReadRepair, TagsFrom};
 use quorate_models::replication::scenario::Scenario;
 use quorate_models::replication::workload::Action;
-use quorate_models::replication::{self, History, Key, Request, Storage};
+use quorate_models::replication::{self, History, Key, Storage};
 use stateright::actor::{Envelope, Id};
 
 use super::instance::Instance;
@@ -251,7 +252,7 @@ fn in_flight(sent: Envelope<&replication::Message<Registers>>) -> Value {
     let content = match sent.msg {
         adapter::Message::Peer(message) => content(message),
         adapter::Message::Request(Request::Invoke(invocation)) => {
-            let kind = match invocation.action {
+            let kind = match invocation.operation.action {
                 Action::Read => "Read",
                 _ => "Write",
             };

@@ -18,7 +18,7 @@ fn the_listings_with_their_edits_equal_the_examples() {
     tool.args(["--listings", &page]);
     let status = tool.arg(directory.path()).status();
     assert!(status.unwrap().success());
-    for file in ["lib.rs", "bin/model.rs", "bin/node.rs"] {
+    for file in ["lib.rs", "bin/model.rs", "bin/reads.rs", "bin/node.rs"] {
         let listed = read_to_string(directory.path().join("src").join(file)).unwrap();
         assert_eq!(listed, example(file), "{file}");
     }

@@ -50,7 +50,7 @@
 //!
 //! [`raft`] and [`multi_paxos`] model only the log. [`service`] adds clients, reads, sessions,
 //! snapshots, transfers and membership changes. [`state_machine`] checks a machine of your own, and
-//! [`ProtocolModel`] a protocol of your own.
+//! [`ProtocolModel`] a protocol of your own, also with [`clients`]. See the [`recipes`] too.
 
 // Users may copy a model file, such as `raft.rs`, into their own package. The model files import
 // from `quorate_actors` instead of `crate`, so that they compile there too.
@@ -60,6 +60,7 @@ use quorate_checker::{ModelCheck, PartialSynchrony};
 
 pub mod adapter;
 pub mod assertions;
+pub mod clients;
 #[doc(hidden)]
 pub mod command;
 #[doc(hidden)]
@@ -75,6 +76,8 @@ pub mod mutants;
 pub mod paxos;
 mod protocol_model;
 pub mod raft;
+#[doc = include_str!("recipes.md")]
+pub mod recipes {}
 pub mod service;
 pub mod settings;
 #[doc(hidden)]

@@ -2,15 +2,17 @@
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;
+use std::hash::Hash;
 use std::panic::RefUnwindSafe;
 use std::sync::Arc;
 
 use quorate::protocol::{ClockAssumptions, ProcessId, Protocol, ValueChecks};
-use quorate_checker::{ModelCheck, TimerBounds};
+use quorate_checker::{CheckableActor, ModelCheck, TimerBounds};
 use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
 
 use crate::adapter::{DefaultTimeouts, Message, MessageOf, Node, envelopes, names};
-use crate::assertions::{Assertions, Step, WithObservations};
+use crate::assertions::{Assertions, Observations, Step, WithObservations};
+use crate::clients::ClientModel;
 use crate::faults::LostWrites;
 
 /// The history of a [`ProtocolModel`]: every output so far, with the process that emitted it. A
@@ -21,8 +23,9 @@ pub type Outputs<P> = WithObservations<BTreeSet<(ProcessId, <P as Protocol>::Out
 ///
 /// The network loses, duplicates and reorders messages and requests. Processes crash and restart
 /// any number of times, and one is down at a time. A crash loses the writes that are not synced
-/// yet, as [`LostWrites::Lazy`] describes. [`LostWrites::add_to`] selects another kind. Timers have
-/// the durations that a `Deployment` uses by default.
+/// yet, as [`LostWrites::Lazy`] describes. [`LostWrites::add_to`] selects another kind, or
+/// [`ClientModel::lost_writes`] with clients. Timers have the durations that a `Deployment` uses by
+/// default.
 ///
 /// If the protocol has [clock assumptions](Protocol::clock_assumptions), the check relies on them,
 /// and needs [`partial_synchrony`](ModelCheck::partial_synchrony).
@@ -51,10 +54,10 @@ pub type Outputs<P> = WithObservations<BTreeSet<(ProcessId, <P as Protocol>::Out
 #[must_use = "call `check` to add properties"]
 pub struct ProtocolModel<P: Protocol> {
     protocol: P,
-    requests: Vec<(ProcessId, P::Request)>,
+    pub(crate) requests: Vec<(ProcessId, P::Request)>,
     admits: fn(&P::State, &P::Request) -> bool,
     assertions: Assertions<P>,
-    has_atomic_disks: bool,
+    pub(crate) has_atomic_disks: bool,
 }
 
 impl<P> ProtocolModel<P>
@@ -80,18 +83,24 @@ where
     /// If the protocol has no such process.
     #[track_caller]
     pub fn request(mut self, to: ProcessId, request: P::Request) -> Self {
-        let count = self.protocol.processes();
-        assert!(
-            to.index() < count,
-            "there is no process {}: the protocol has {count} processes, numbered from 0",
-            to.0
-        );
+        self.assert_process(to);
         self.requests.push((to, request));
         self
     }
 
+    #[track_caller]
+    pub(crate) fn assert_process(&self, process: ProcessId) {
+        let count = self.protocol.processes();
+        assert!(
+            process.index() < count,
+            "there is no process {}: the protocol has {count} processes, numbered from 0",
+            process.0
+        );
+    }
+
     /// Makes a process ignore a request unless `admits(state, request)` is true. Use this if each
-    /// repetition of a request leads to a new state, because the search would never end.
+    /// repetition of a request leads to a new state, because the search would never end. The
+    /// [recipes](crate::recipes#a-search-that-ends) have an example.
     pub fn admitting(mut self, admits: fn(&P::State, &P::Request) -> bool) -> Self {
         self.admits = admits;
         self
@@ -120,14 +129,9 @@ where
     /// Returns the checker's builder for this model, which adds the properties. Their history is
     /// [`Outputs`].
     pub fn check(self) -> ModelCheck<ActorModel<Node<P>, (), Outputs<P>>> {
-        let timeouts = DefaultTimeouts::of(&self.protocol);
-        let mut nodes = Node::all(&self.protocol, self.admits, timeouts);
-        for node in &mut nodes {
-            node.checks = ValueChecks::of_protocol();
-        }
-        self.assertions.attach(&mut nodes);
+        let nodes = self.nodes();
         let names = names(&nodes);
-        let requests = envelopes(&nodes, self.requests.into_iter());
+        let requests = envelopes(&nodes, self.requests.iter().cloned());
         let model = ActorModel::new((), Outputs::<P>::default())
             .actors(nodes)
             .init_network(Network::new_unordered_duplicating(requests))
@@ -135,14 +139,45 @@ where
             .max_crashes(1)
             .record_msg_out(record_output::<P>);
         let check = ModelCheck::erased(model).actor_names(names);
-        let mut check = self.assertions.add_to(check, Outputs::<P>::observations);
-        if let Some(assumptions) = self.protocol.clock_assumptions() {
-            check = check.with_timer_bounds(timer_bounds(assumptions));
-        }
+        let check = self.add_declarations(check, Outputs::<P>::observations);
         if self.has_atomic_disks {
             return check;
         }
         check.with_disks(LostWrites::Lazy.disks())
+    }
+
+    /// Continues with clients, which wait for their responses. `answers(request, output)` says
+    /// whether an output is the response to a request, as for a `Deployment`. [`ClientModel`] has an
+    /// example, with linearizability.
+    pub fn with_clients(self, answers: fn(&P::Request, &P::Output) -> bool) -> ClientModel<P> {
+        ClientModel::new(self, answers)
+    }
+
+    pub(crate) fn nodes(&self) -> Vec<Node<P>> {
+        let timeouts = DefaultTimeouts::of(&self.protocol);
+        let mut nodes = Node::all(&self.protocol, self.admits, timeouts);
+        for node in &mut nodes {
+            node.checks = ValueChecks::of_protocol();
+        }
+        self.assertions.attach(&mut nodes);
+        nodes
+    }
+
+    /// Adds the assertions and the clock assumptions.
+    pub(crate) fn add_declarations<A, H>(
+        &self,
+        check: ModelCheck<ActorModel<A, (), H>>,
+        observations: fn(&H) -> &Observations,
+    ) -> ModelCheck<ActorModel<A, (), H>>
+    where
+        A: CheckableActor<Timer = P::Timer>,
+        H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
+    {
+        let check = self.assertions.add_to(check, observations);
+        match self.protocol.clock_assumptions() {
+            Some(assumptions) => check.with_timer_bounds(timer_bounds(assumptions)),
+            None => check,
+        }
     }
 }
 

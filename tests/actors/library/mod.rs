@@ -2,6 +2,7 @@
 //! model reuses.
 
 mod any_rounds;
+mod clients;
 mod command_line;
 mod protocol_model;
 #[path = "../../checker/reports.rs"]

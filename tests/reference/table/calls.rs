@@ -364,7 +364,9 @@ pub fn events(run: &RunReport) -> Vec<Event> {
             [src, dst, msg] if text.contains("Deliver") => Event::Deliver(envelope(src, dst, msg)),
             [src, dst, msg] if text.contains("Drop") => Event::Drop(envelope(src, dst, msg)),
             [msg, src, dst] if text.contains("loses") => Event::Drop(envelope(src, dst, msg)),
-            [actor, timer] if has(["fires", "Timeout"]) => Event::Timeout(actor.into(), timer),
+            [actor, timer] if has(["fires", "Timeout"]) || text.contains("is held back") => {
+                Event::Timeout(actor.into(), timer)
+            }
             [actor, option] if has(["chooses", "SelectRandom"]) => {
                 Event::Choose(actor.into(), option)
             }

@@ -53,7 +53,9 @@ impl Violation {
         lines.push(format!("    ends as {}", words(step.after)));
         if culprits.is_empty() {
             lines.push(
-                "No effect is to blame, so the state is wrong, or an effect is missing.".to_owned(),
+                "Removing effects does not help, so an effect is wrong or missing, or the \
+                 state is wrong."
+                    .to_owned(),
             );
         } else {
             lines.push("The assertion holds without the effects that have a ✗.".to_owned());

@@ -9,8 +9,8 @@ use itertools::Itertools;
 use quorate::raft::OrMembership;
 use quorate::replicated_log::{Index, Proposal, Ticket};
 use quorate_actors::assertions::Observations;
+use quorate_actors::clients::linearizability::{self, blame, is_linearizable};
 use stateright::actor::Envelope;
-use stateright::semantics::{ConsistencyTester, LinearizabilityTester};
 
 use super::client::addressee;
 use super::logs::Log;
@@ -18,6 +18,8 @@ use super::machine::{Machine, Operation, Output, Reply, Request, Specification};
 use super::rollbacks::Losses;
 use super::state::Message;
 use super::tickets::owner;
+
+type Judged<M> = linearizability::Operation<Specification<M>>;
 
 /// Stateright's history variable, as the invariants read it. A crash does not erase it.
 pub trait Record<L: Log>: Clone + Debug + Hash + PartialEq + Send + Sync + 'static {
@@ -51,10 +53,6 @@ pub trait Record<L: Log>: Clone + Debug + Hash + PartialEq + Send + Sync + 'stat
 /// The complete history of a scenario.
 #[derive_where(Clone, Hash, PartialEq)]
 pub struct History<L: Log> {
-    /// Each operation is a thread of its own, named by its ticket. An operation with an unknown
-    /// outcome can thus stay pending while its client continues.
-    tester: LinearizabilityTester<Ticket, Specification<L::Machine>>,
-    /// The tester does not reveal its contents, so properties and reports read this record.
     pub(super) calls: BTreeMap<Ticket, Call<L::Machine>>,
     log: L::History,
     observations: Observations,
@@ -88,6 +86,33 @@ impl<L: Log> History<L> {
         &self.log
     }
 
+    /// The commands and the queries, with their tickets. One with an unknown outcome is pending.
+    fn operations(&self) -> (Vec<Ticket>, Vec<Judged<L::Machine>>) {
+        let calls = || {
+            self.calls
+                .iter()
+                .filter_map(|(ticket, call)| Some((*ticket, call, call.operation.clone()?)))
+        };
+        let tickets = calls().map(|(ticket, ..)| ticket).collect_vec();
+        let mut operations = Vec::new();
+        for (_, call, request) in calls() {
+            let result = match &call.outcome {
+                Outcome::Returned(reply) | Outcome::Impossible(reply) => Some(reply.clone()),
+                Outcome::Pending | Outcome::Opened | Outcome::Ended(_) => None,
+            };
+            let after = tickets
+                .iter()
+                .positions(|it| call.after.contains(it))
+                .collect();
+            operations.push(linearizability::Operation {
+                request,
+                result,
+                after,
+            });
+        }
+        (tickets, operations)
+    }
+
     fn with_request(&self, request: &Request<L::Machine>) -> Option<Self> {
         let (ticket, operation) = contents(request)?;
         // The client sends its request to every server.
@@ -96,9 +121,7 @@ impl<L: Log> History<L> {
         }
         let mut next = self.clone();
         let mut after = Vec::new();
-        if let Some(operation) = &operation {
-            let invoked = next.tester.on_invoke(ticket, operation.clone());
-            invoked.expect("the ticket is new");
+        if operation.is_some() {
             for (earlier, call) in &self.calls {
                 if let Outcome::Returned(_) | Outcome::Impossible(_) = call.outcome {
                     after.push(*earlier);
@@ -118,7 +141,6 @@ impl<L: Log> History<L> {
 impl<L: Log> Record<L> for History<L> {
     fn new() -> Self {
         Self {
-            tester: LinearizabilityTester::default(),
             calls: BTreeMap::new(),
             log: L::first_history(),
             observations: Observations::new(),
@@ -127,7 +149,8 @@ impl<L: Log> Record<L> for History<L> {
     }
 
     fn is_linearizable(&self) -> bool {
-        self.tester.is_consistent()
+        let mut calls = self.calls.values();
+        !calls.any(|call| matches!(call.outcome, Outcome::Impossible(_)))
     }
 
     fn newest_ended(&self) -> Option<Index> {
@@ -178,9 +201,11 @@ impl<L: Log> Record<L> for History<L> {
         let mut next = self.clone();
         let outcome = match response {
             Output::Replied { reply, .. } | Output::Answered { reply, .. } => {
-                // An error makes the tester inconsistent, which the invariant reports.
-                let _ = next.tester.on_return(ticket, reply.clone());
-                if !next.is_linearizable() && self.is_linearizable() {
+                next.calls.get_mut(&ticket)?.outcome = Outcome::Returned(reply.clone());
+                let (_, operations) = next.operations();
+                if self.is_linearizable()
+                    && !is_linearizable(&Specification::default(), &operations)
+                {
                     Outcome::Impossible(reply.clone())
                 } else {
                     Outcome::Returned(reply.clone())
@@ -213,6 +238,16 @@ impl<L: Log> Record<L> for History<L> {
                      operations took effect in, a single machine would not return {reply:?}."
                 ));
             }
+        }
+        let (tickets, operations) = self.operations();
+        if !self.is_linearizable()
+            && let Some(blame) = blame(&Specification::default(), &operations)
+            && let Some(missed) = blame.missed
+        {
+            lines.push(format!(
+                "Request {} has missed request {}, which had taken effect before it began.",
+                tickets[blame.culprit], tickets[missed]
+            ));
         }
         lines
     }

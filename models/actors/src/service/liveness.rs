@@ -112,9 +112,15 @@ fn clients_are_finished<L: Log>(running: &Running<'_, Participant<L>>) -> bool {
 /// whose log ends before a follower's chosen slots has none until its next command.
 fn stops_or_agrees<L: Log>(running: &Running<'_, Participant<L>>, scenario: &Scenario) -> bool {
     let mut states = running.iter().filter_map(|(_, it)| it.protocol());
-    let servers = running.iter().filter_map(|(_, it)| it.server()).collect_vec();
+    let servers = running
+        .iter()
+        .filter_map(|(_, it)| it.server())
+        .collect_vec();
     let lacks_proof = servers.iter().any(|leader| {
-        leader.leader.is_some() && servers.iter().any(|it| it.term == leader.term && it.commit > leader.last)
+        leader.leader.is_some()
+            && servers
+                .iter()
+                .any(|it| it.term == leader.term && it.commit > leader.last)
     });
     let agree = servers.iter().map(|it| it.applied).all_equal();
     states.any(|it| L::alarm(it).is_some())

@@ -102,7 +102,7 @@ fn waiting<P: Replicated>(protocol: &P, running: &Running<'_, Member<P>>) -> Vec
         {
             let (client, action, name) = (
                 it.client,
-                it.action.words(it.key),
+                it.operation.action.words(it.operation.key),
                 protocol.name(process(*id)),
             );
             lines.push(format!(

@@ -10,7 +10,7 @@ use quorate::consistency::{
 };
 
 use super::objects::{Objects, Reply};
-use super::site::{Completion, Invocation};
+use super::site::{Access, Completion, Invocation};
 use super::workload::{Action, Update, Workload};
 use super::{Key, Value};
 use crate::register;
@@ -48,7 +48,8 @@ impl History {
 
     pub(crate) fn with_invocation(&self, invocation: &Invocation) -> Self {
         let (mut next, client) = (self.operations.clone(), invocation.client.into());
-        let invoked = next.invoke(client, invocation.key.into(), invocation.action);
+        let Access { key, action } = invocation.operation;
+        let invoked = next.invoke(client, key.into(), action);
         invoked.expect("a client has one operation at a time");
         Self::of(next)
     }

@@ -6,7 +6,7 @@
 //! guarantees that protocol keeps.
 //!
 //! * [`workload`] defines the clients' operations, and [`promise`] the guarantees.
-//! * `site` has the actors, and `history` what their clients observe.
+//! * `site` has the clients, and `history` what they observe.
 //! * [`atlas`] tabulates the guarantees, and [`cap`] shows what a partition costs.
 
 use std::collections::BTreeMap;
@@ -47,7 +47,7 @@ pub(crate) mod write_once;
 #[doc(hidden)]
 pub use {
     history::History,
-    site::{Invocation, Message, Request, State, Storage},
+    site::{Invocation, Message, State, Storage},
 };
 
 /// The name of an object.

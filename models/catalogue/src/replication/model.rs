@@ -21,6 +21,7 @@ use itertools::Itertools;
 use quorate::mutant::Mutated;
 use quorate::protocol::Protocol;
 use quorate_actors::adapter::Message::{Output, Request};
+use quorate_actors::clients::Request::{Invoke, Signal};
 use quorate_checker::check::AnyModel;
 use quorate_checker::{Condition, Guard, Liveness, ModelCheck, PartialSynchrony, Property};
 use stateright::actor::{ActorModel, ActorModelState, Envelope, Id, LossyNetwork, Network};
@@ -32,8 +33,7 @@ use super::history::History;
 use super::objects::Objects;
 use super::promise::Promise;
 use super::scenario::{Scenario, Timers};
-use super::site::Request::{Choose, Invoke};
-use super::site::{Member, Site, State, requests};
+use super::site::{self, Choose, Member, Site, State, requests, sites};
 use super::types::{Model, Unphased, copies};
 use super::workload::Workload;
 use super::{Copies, Replicated};
@@ -51,15 +51,16 @@ pub(crate) fn model<P: Replicated>(
     duplicates: bool,
 ) -> Model<P> {
     let clients = Id::from(sites.len());
+    let chooser = Member::Clients(sites[0].clients.clone());
     let mut model = ActorModel::new((), History::new()).actors(sites.into_iter().map(Member::Site));
     let in_flight = match workloads {
         [only] => requests::<P>(only, clients),
         several => {
-            model = model.actor(Member::Clients);
+            model = model.actor(chooser);
             let choice = |workload: &Workload| Envelope {
                 src: clients,
                 dst: clients,
-                msg: Request(Choose(workload.clone())),
+                msg: Request(Signal(Choose(workload.clone()))),
             };
             several.iter().map(choice).collect()
         }
@@ -86,7 +87,7 @@ pub(crate) fn check<P: Replicated>(
     scenario: &Scenario,
 ) -> Box<dyn AnyModel> {
     let (check, own) = (
-        with_faults(protocol, Site::all(protocol), scenario),
+        with_faults(protocol, sites(protocol), scenario),
         &protocol.protocol,
     );
     let check = explain_states(safety(check, own, scenario), own, &scenario.goals());
@@ -108,9 +109,9 @@ pub(crate) fn safety_only<P: Replicated>(
     scenario: &Scenario,
     is_lost: fn(&P::Message) -> bool,
 ) -> Box<dyn AnyModel> {
-    let mut sites = Site::all(protocol);
+    let mut sites = sites(protocol);
     for site in &mut sites {
-        site.is_lost = is_lost;
+        site.clients.is_lost = is_lost;
     }
     let check = safety(
         with_faults(protocol, sites, scenario),
@@ -130,7 +131,7 @@ fn with_faults<P: Replicated>(
         site.restarts = scenario.restarts;
         site.disks = scenario.lost_writes.filter(|_| scenario.restarts);
         if is_asynchronous {
-            site.round_max = scenario.terms;
+            site.clients.round_max = scenario.terms;
         } else if P::TERMS.is_some() {
             // The first leader is elected before a partition begins.
             site.begins_in = Some(ready);
@@ -161,7 +162,7 @@ fn safety<P: Replicated>(mut check: Unphased<P>, protocol: &P, scenario: &Scenar
                 it.history(move |history| history.satisfies(model, P::OBJECTS))
             }),
             Promise::AtOnce => check.invariant(name, |it| {
-                it.each_actor(State::waits_for_others, |waits, _| !waits)
+                it.each_actor(site::waits_for_others, |waits, _| !waits)
             }),
             Promise::SameAtEveryMoment => check.always(name, move |actors, _| {
                 are_equal(
@@ -223,7 +224,7 @@ fn bounds<P: Replicated>(mut check: Phased<P>, scenario: &Scenario) -> Phased<P>
             })
         });
     }
-    check.spent(State::is_spent)
+    check.spent(site::is_spent)
 }
 
 /// The same goals for a system that loses nothing, and whose timeouts are always accurate.

@@ -23,7 +23,7 @@ use crate::replication::explanations::with_explanations;
 use crate::replication::history::History;
 use crate::replication::model::model;
 use crate::replication::promise::Promise;
-use crate::replication::site::{Member, Site};
+use crate::replication::site::{Member, sites};
 use crate::replication::workload::{Action, Client, Workload};
 
 type ModelState<P> = ActorModelState<Member<P>, History>;
@@ -93,7 +93,7 @@ fn check<P: Replicated>(
     workload: Workload,
     apart: &[usize],
 ) -> Box<dyn AnyModel> {
-    let mut sites = Site::all(protocol);
+    let mut sites = sites(protocol);
     for (site, state) in sites.iter_mut().zip(states) {
         site.begins_in = Some(state.clone());
     }

@@ -86,7 +86,6 @@ pub fn all() -> Vec<Instance<Parameters>> {
                     ],
                     ..Scenario::default()
                 },
-                ..Parameters::default()
             },
         )
         .searched_by(Search::Subsumption),
