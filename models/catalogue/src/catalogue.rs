@@ -1,6 +1,5 @@
 //! Lists the models that the command line offers.
 
-use quorate_actors::driver::DriverFamily;
 use quorate_checker::entry::{Entry, UsageError, find};
 
 use crate::ledger::LedgerFamily;
@@ -20,7 +19,6 @@ pub static MODELS: &[&dyn Entry] = &[
     &PAXOS,
     &RAFT,
     &MULTI_PAXOS,
-    &DriverFamily,
     &ThreePhaseCommitFamily,
     &RosterFamily,
     &RegistersFamily,
