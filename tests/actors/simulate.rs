@@ -7,8 +7,9 @@ use serde_json::Value;
 use crate::sizes::{logs, models};
 use crate::{command, exits_with, start};
 
+/// In some earlier seeds, the bug violates an assertion before it does harm.
 const STALE_READ: &str =
-    "simulate raft --servers 3 --mutant reads-without-quorum --steps 300 --seeds 2000";
+    "simulate raft --servers 3 --mutant reads-without-quorum --steps 300 --seed 7 --seeds 2000";
 
 /// Each line has a log and a mutant that the walks of the summary find.
 const FOUND: &str = include_str!("found_by_walks.txt");
