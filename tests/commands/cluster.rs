@@ -721,12 +721,6 @@ fn what_a_benchmark_records_is_a_linearizable_history_of_registers() {
         let wrong = file.replace(read, &wrong.to_string());
         assert_eq!(objects_violated(&wrong).len(), 1);
     }
-    let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
-    let mut bench = quorate(["bench", "--protocol", "two-phase-commit", "--directory"]);
-    bench
-        .arg(directory.path().join("data"))
-        .args(["--history", "unwritten"]);
-    fails(bench, "registers, and two-phase-commit has accounts");
 }
 
 #[test]

@@ -1,5 +1,9 @@
 //! Several protocols in one run, and their message delays.
 
+use std::fs;
+
+use quorate_test_support::Text;
+
 use super::delays::MESSAGE_DELAYS;
 use super::{Site, number};
 
@@ -93,10 +97,58 @@ fn flags_that_make_no_sense_are_refused_with_their_cause() {
         ("--snapshots --config c", 2, "cannot be used with"),
         ("--config c --delay-ms 1", 2, "cannot be used with"),
         ("--identity reader", 2, "--config"),
-        ("--protocol all --history h", 1, "records one cluster"),
-        ("--protocol all --nodes 1", 1, "at least one shard"),
-        ("--protocol all --quorums 2,2", 1, "applies to quorum"),
+        ("--protocol all --history h", 2, "records one cluster"),
+        ("--protocol all --nodes 1", 2, "at least one shard"),
+        ("--protocol all --quorums 2,2", 2, "applies to quorum"),
+        (
+            "--protocol 2pc --history h",
+            2,
+            "two-phase-commit has accounts",
+        ),
+        ("--replacement --nodes 2", 2, "at least 3 nodes"),
+        ("--snapshots --seconds 9999", 2, "must be at most"),
     ] {
         site.refuses(flags, status, cause);
     }
+}
+
+#[test]
+fn each_row_says_which_flags_it_ignores_and_no_caption_gives_values_to_two_phase_commit() {
+    let site = Site::new();
+    let flags = "--protocol paxos,2pc --nodes 2 --rounds 1 --value-bytes 4096";
+    let ignored = Vec::from_iter(
+        site.rows(flags)
+            .iter()
+            .map(|row| row["ignores"].to_string()),
+    );
+    let of_accounts = r#"["--value-bytes","--keys"]"#;
+    assert_eq!(
+        ignored,
+        [r#"["--keys","--skew"]"#, "[]", of_accounts, of_accounts]
+    );
+
+    let (output, _) = site.run(&format!("{flags} --plot plot.svg"));
+    let output = Vec::from_iter(output.split_whitespace()).join(" ");
+    let caption = "4096-byte values (none in 2PC)";
+    output.assert_contains_all(&[caption, "every shard. It ignores --value-bytes and --keys."]);
+    fs::read_to_string(site.path("plot.svg"))
+        .unwrap()
+        .assert_contains(caption);
+}
+
+#[test]
+fn the_table_of_one_round_also_defines_its_operations() {
+    let (output, _) = Site::new().run("--protocol 2pc --nodes 2");
+    output.assert_contains("\n2PC overdraw: a transfer that a shard declines");
+}
+
+#[test]
+fn a_report_folds_its_warnings_into_one_line() {
+    let site = Site::new();
+    site.run("--nodes 1 --rate 10000000 --report page.html");
+    let page = fs::read_to_string(site.path("page.html")).unwrap();
+    let (_, rest) = page.split_once("<details class=\"warning\">").unwrap();
+    let (folded, results) = rest.split_once("</details>").unwrap();
+    folded.assert_contains("reached only");
+    results.assert_lacks("reached only");
 }

@@ -51,6 +51,6 @@ fn a_list_that_cannot_be_measured_is_refused() {
         ("--delay-ms 1,2 --rounds 1 --history h", "only one value"),
         ("--protocol 2pc --nodes 3,1", "at least one shard"),
     ] {
-        site.refuses(flags, 1, cause);
+        site.refuses(flags, 2, cause);
     }
 }

@@ -14,6 +14,7 @@ use quorate_command::load::{Pacing, free_ports};
 use quorate_node::key_value::VALUE_MAX;
 
 use super::partition::Way;
+use super::snapshots::SAMPLE_WITHIN;
 use super::sweep::Sweep;
 use super::workload::Workload;
 use crate::certificates::credentials;
@@ -253,7 +254,8 @@ impl Arguments {
         if self.history.is_some() && (self.has_list() || self.rounds() > 1) {
             bail!("--history records one cluster: use one --protocol and --rounds 1");
         }
-        self.check_lists()
+        self.check_lists()?;
+        self.check_experiments()
     }
 
     fn check_lists(&self) -> Result<()> {
@@ -268,6 +270,27 @@ impl Arguments {
             bail!(
                 "--cut, --failover, --snapshots, --replacement and --history take only one value \
                  of --nodes and --delay-ms"
+            );
+        }
+        Ok(())
+    }
+
+    fn check_experiments(&self) -> Result<()> {
+        let has_minority = self.nodes[0] >= 3;
+        if self.cut && !has_minority {
+            bail!("--cut needs at least 3 --nodes, to form a majority and a minority");
+        }
+        if self.failover && !has_minority {
+            bail!("--failover needs at least 3 --nodes, so that a majority outlives the leader");
+        }
+        if self.replacement && !has_minority {
+            bail!("--replacement needs at least 3 nodes, because one of them is killed");
+        }
+        if self.snapshots && self.seconds() > SAMPLE_WITHIN {
+            bail!(
+                "with --snapshots, --seconds must be at most {}, because the nodes' latency \
+                 metrics expire",
+                SAMPLE_WITHIN.as_secs()
             );
         }
         Ok(())
@@ -391,6 +414,12 @@ impl Arguments {
         self.objects_for(protocol).apply_to(&mut cluster)?;
         cluster.tls = self.tls.then(TlsSettings::default);
         cluster.check()?;
+        if self.history.is_some() && !cluster.service().has_history() {
+            bail!(
+                "--history supports only keys and registers, and {protocol} has {}",
+                cluster.service().objects()
+            );
+        }
         Ok(cluster)
     }
 

@@ -76,9 +76,6 @@ struct Answers {
 
 /// Measures, and prints the results.
 pub(super) fn run(arguments: &Arguments, runner: &Runner, targets: &[Target]) -> Result<()> {
-    if arguments.nodes[0] < 3 {
-        bail!("--failover needs at least 3 --nodes, so that a majority outlives the leader");
-    }
     let clients = arguments.clients.first().copied().unwrap_or(CLIENTS);
     let directory = arguments.directory.join("cluster");
     let mut outcomes = Vec::new();

@@ -3,6 +3,7 @@
 //! The default experiment measures throughput and latency. [`rounds`] puts the load on [`local`]
 //! clusters or an [`existing`] one, and yields [`results`], which [`publish`] prints and saves.
 
+use std::fmt::Display;
 use std::fs;
 use std::path::Path;
 
@@ -53,10 +54,8 @@ const LOG_LINES_SHOWN: usize = 100;
 
 /// Measures, and prints the results.
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
-    if let Err(reason) = limits::check(arguments) {
-        clap::Error::raw(ErrorKind::ValueValidation, reason + "\n").exit();
-    }
-    arguments.check()?;
+    limits::check(arguments).unwrap_or_else(refuse);
+    arguments.check().unwrap_or_else(refuse);
     let runner = Runner::new().context("cannot handle SIGINT and SIGTERM")?;
     if let Some(file) = &arguments.config {
         let target = Target::new(existing::cluster(arguments, file)?);
@@ -64,7 +63,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
         rounds::run(arguments, &runner, &[target])?;
         return Ok(Exit::Done);
     }
-    let targets = Target::all_local(arguments)?;
+    let targets = Target::all_local(arguments).unwrap_or_else(refuse);
     let scratch = Scratch::create(&arguments.directory)?;
     if !has_proc() {
         note("quorate: CPU time and memory are not measured, because /proc is missing");
@@ -85,6 +84,11 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
         .map(Interruption::raise)
         .transpose()?;
     measured.map(|()| Exit::Done)
+}
+
+/// Ends the program as the parser does for a wrong flag.
+fn refuse<T>(reason: impl Display) -> T {
+    clap::Error::raw(ErrorKind::ValueValidation, format!("{reason:#}\n")).exit()
 }
 
 fn run_in_directory(arguments: &Arguments, runner: &Runner, targets: &[Target]) -> Result<()> {

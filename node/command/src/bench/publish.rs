@@ -149,6 +149,7 @@ fn print_text(arguments: &Arguments, results: &Results) -> Result<()> {
         Some(disk) if arguments.rounds() == 1 && !arguments.compares() => {
             print_line(disk)?;
             print_table(&detailed_table(results), KEYS.len())?;
+            print_notes(&summary::operations(arguments, &results.rows))?;
         }
         _ => print_section(&sections[0])?,
     }
@@ -183,9 +184,13 @@ fn print_section(section: &Section) -> Result<()> {
     let mut table = Table::new();
     table.set_header(&section.headings).add_rows(&section.rows);
     print_table(&table, KEYS.len())?;
-    if !section.notes.is_empty() {
+    print_notes(&section.notes)
+}
+
+fn print_notes(notes: &[String]) -> Result<()> {
+    if !notes.is_empty() {
         print_line("")?;
     }
-    let mut lines = section.notes.iter().flat_map(|note| wrap(note, WIDTH));
+    let mut lines = notes.iter().flat_map(|note| wrap(note, WIDTH));
     lines.try_for_each(print_line)
 }

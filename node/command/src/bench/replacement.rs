@@ -53,9 +53,6 @@ struct Outcome {
 
 /// Measures, and prints the results.
 pub(super) fn run(arguments: &Arguments, runner: &Runner, cluster: &Cluster) -> Result<()> {
-    if cluster.nodes.len() < 3 {
-        bail!("--replacement needs at least 3 nodes, because one of them is killed");
-    }
     let mut outcomes = Vec::new();
     let measured = runner.run(measure_all(arguments, cluster, &mut outcomes));
     show_finished(measured, &outcomes, |it| print(arguments.format, it))

@@ -29,9 +29,7 @@ pub(super) fn page(arguments: &Arguments, results: &Results) -> Result<String> {
     let body = [
         "<h1>Quorate benchmark</h1>".to_owned(),
         element("pre", &setup.command),
-        each(&warnings, |it| {
-            format!("<p class=\"warning\">{}</p>", encode_text(it))
-        }),
+        folded(&warnings),
         each(&sections, section),
         "<h2>Throughput</h2><p>Operations per second: higher is better.".to_owned(),
         "A bar shows the median, and a black line the range of the rounds.</p>".to_owned(),
@@ -52,6 +50,19 @@ pub(super) fn page(arguments: &Arguments, results: &Results) -> Result<String> {
          <body>\n{}\n</body>\n</html>\n",
         body.join("\n")
     ))
+}
+
+/// One line that opens, so that many warnings do not push the results out of view.
+fn folded(warnings: &[String]) -> String {
+    if warnings.is_empty() {
+        return String::new();
+    }
+    format!(
+        "<details class=\"warning\"><summary>Warnings about these results: {}</summary>\
+         <ul>{}</ul></details>",
+        warnings.len(),
+        each(warnings, |it| element("li", it)),
+    )
 }
 
 fn plot_heading(arguments: &Arguments) -> &'static str {

@@ -3,10 +3,10 @@
 use anyhow::{Result, anyhow};
 use quorate_command::load::{Measured, plot_against, plot_to_string};
 
-use super::Arguments;
 use super::comparison::Comparison;
 use super::rows::Row;
 use super::setup::Setup;
+use super::{Arguments, summary};
 
 pub(super) struct Results {
     pub(super) setup: Setup,
@@ -27,8 +27,7 @@ impl Results {
     /// An SVG of throughput and latency, against the setting that varies or else each other.
     pub(super) fn plot(&self, arguments: &Arguments) -> Result<String> {
         let disk = self.setup.disk.as_ref().map(|disk| format!("; {disk}"));
-        let bytes = arguments.value_bytes;
-        let title = format!("{bytes}-byte values{}", disk.unwrap_or_default());
+        let title = summary::values(arguments, &self.rows) + &disk.unwrap_or_default();
         let svg = match arguments.sweep() {
             Some(sweep) => {
                 let values = self.rows.iter().map(|it| sweep.value(it.nodes, it.delay));

@@ -1,6 +1,6 @@
 //! Measures every target in every round.
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 use quorate_command::load::Sample;
 
 use super::baseline::Baseline;
@@ -14,14 +14,14 @@ use super::runner::Runner;
 use super::setup::Setup;
 use super::target::Target;
 use super::{Arguments, existing, local, publish};
-use crate::config::Cluster;
 use crate::output::note;
 
 /// Measures the targets, and publishes the results.
 pub(super) fn run(arguments: &Arguments, runner: &Runner, targets: &[Target]) -> Result<()> {
     let read = |file| runner.blocking(|| Baseline::read(file));
     let baseline = arguments.baseline.as_deref().map(read).transpose()?;
-    let recorder = recorder(arguments, runner, &targets[0].cluster)?;
+    let create = |file| runner.writing(file, || Recording::create(file));
+    let recorder = arguments.history.as_deref().map(create).transpose()?;
     let plan = Plan {
         arguments,
         workload: arguments.workload(),
@@ -32,8 +32,10 @@ pub(super) fn run(arguments: &Arguments, runner: &Runner, targets: &[Target]) ->
     let measured = runner.block_on(measure(&plan, targets, &mut probes, &mut samples));
     // The history is useful even if the run has failed.
     let recorded = recorder.map_or(Ok(()), Recording::finish);
+    let workload = arguments.workload();
     let rows = targets.iter().zip(&samples);
-    let rows = Vec::from_iter(rows.flat_map(|(target, rounds)| Row::all(target, rounds)));
+    let rows =
+        Vec::from_iter(rows.flat_map(|(target, rounds)| Row::all(&workload, target, rounds)));
     let setup = Setup::new(arguments, &targets[0].cluster, &probes);
     let results = Results {
         comparison: baseline.map(|it| Comparison::new(arguments, it, &setup, rows.len())),
@@ -50,24 +52,6 @@ pub(super) fn run(arguments: &Arguments, runner: &Runner, targets: &[Target]) ->
         let _ = runner.blocking(|| publish::print(arguments, &results));
     }
     outcome
-}
-
-fn recorder(
-    arguments: &Arguments,
-    runner: &Runner,
-    cluster: &Cluster,
-) -> Result<Option<Recording>> {
-    let Some(file) = &arguments.history else {
-        return Ok(None);
-    };
-    if !cluster.service().has_history() {
-        bail!(
-            "--history supports only keys and registers, and {} has {}",
-            cluster.protocol,
-            cluster.service().objects()
-        );
-    }
-    runner.writing(file, || Recording::create(file)).map(Some)
 }
 
 /// Each round visits all targets, so that a change in the machine's speed affects all of them.

@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize, Serializer};
 use super::message_delays;
 use super::sweep::milliseconds;
 use super::target::Target;
-use crate::config::Protocol;
+use super::workload::Workload;
+use crate::config::{Cluster, Protocol};
 
 /// One operation of one target with one number of clients, over all rounds.
 #[derive(Serialize)]
@@ -18,6 +19,8 @@ pub(super) struct Row {
     /// The title, with the value of the setting that varies.
     #[serde(skip)]
     pub(super) label: String,
+    /// The flags of the workload that have no effect on this operation, given or not.
+    pub(super) ignores: Vec<&'static str>,
     /// The median of each figure. The figures may come from different rounds.
     #[serde(flatten)]
     pub(super) median: Measured,
@@ -42,6 +45,27 @@ pub(super) struct Row {
     /// The reason why syncs and messages are left out.
     #[serde(skip)]
     pub(super) uncounted: Option<String>,
+}
+
+/// The flag that sets the size of values.
+pub(super) const VALUE_BYTES: &str = "--value-bytes";
+
+fn ignored_flags(workload: &Workload, cluster: &Cluster, work: &str) -> Vec<&'static str> {
+    let service = cluster.service();
+    let mut flags = Vec::new();
+    // Only keys and registers have values, and only those have histories.
+    if !service.has_history() {
+        flags.push(VALUE_BYTES);
+    }
+    // Each client then has an account of its own.
+    if service.objects() == "accounts" && workload.skew.is_none() {
+        flags.push("--keys");
+    }
+    // Each such write has a new register.
+    if service.is_write_once() && work == "write" {
+        flags.extend(["--keys", "--skew"]);
+    }
+    flags
 }
 
 fn as_milliseconds<S: Serializer>(delay: &Option<Duration>, to: S) -> Result<S::Ok, S::Error> {
@@ -91,15 +115,15 @@ impl Range {
 impl Row {
     /// The rows of a target. Every round has the same measurements in the same order, but the last
     /// one may have ended early.
-    pub(super) fn all(target: &Target, rounds: &[Vec<Sample>]) -> Vec<Self> {
+    pub(super) fn all(workload: &Workload, target: &Target, rounds: &[Vec<Sample>]) -> Vec<Self> {
         let samples = |index| Vec::from_iter(rounds.iter().filter_map(|round| round.get(index)));
         let indexes = 0..rounds.first().map_or(0, Vec::len);
         indexes
-            .map(|index: usize| Self::new(target, &samples(index)))
+            .map(|index: usize| Self::new(workload, target, &samples(index)))
             .collect()
     }
 
-    fn new(target: &Target, rounds: &[&Sample]) -> Self {
+    fn new(workload: &Workload, target: &Target, rounds: &[&Sample]) -> Self {
         let samples = Vec::from_iter(rounds.iter().map(|round| &round.measured));
         let values =
             |figure: fn(&Measured) -> f64| Vec::from_iter(samples.iter().map(|it| figure(it)));
@@ -141,6 +165,7 @@ impl Row {
         Self {
             title: target.title,
             label: target.label(),
+            ignores: ignored_flags(workload, &target.cluster, &median.work),
             nodes,
             delay: target.delay,
             message_delays: message_delays::count(&target.cluster, &median.work),

@@ -29,7 +29,7 @@ const SNAPSHOTS_WITHIN: Duration = Duration::from_secs(300);
 /// Bytes of commands after which a node takes the next snapshot: as soon as the last one is written.
 const SNAPSHOT_BYTES: u64 = 2 << 20;
 /// The longest time between two samples. A node remembers its turns for 40 seconds at least.
-const SAMPLE_WITHIN: Duration = Duration::from_secs(20);
+pub(super) const SAMPLE_WITHIN: Duration = Duration::from_secs(20);
 /// The clients that write all keys.
 const WRITERS: u64 = 256;
 /// The default number of clients that are measured.
@@ -56,13 +56,6 @@ struct Outcome {
 
 /// Measures, and prints the results.
 pub(super) fn run(arguments: &Arguments, runner: &Runner, cluster: &Cluster) -> Result<()> {
-    if arguments.seconds() > SAMPLE_WITHIN {
-        bail!(
-            "with --snapshots, --seconds must be at most {}, because the nodes' latency metrics \
-             expire",
-            SAMPLE_WITHIN.as_secs()
-        );
-    }
     let mut outcomes = Vec::new();
     let measured = [false, true].into_iter().try_for_each(|takes_snapshots| {
         let mut cluster = cluster.clone();

@@ -1,11 +1,13 @@
 //! The tables and explanations that the terminal and the report both show.
 
+use std::collections::BTreeSet;
+
 use quorate_command::load::{Disk, count_cell};
 
 use super::Arguments;
 use super::comparison::{Comparison, CountChange, NOT_IN_BASELINE};
 use super::results::Results;
-use super::rows::Row;
+use super::rows::{Row, VALUE_BYTES};
 use crate::config::Protocol;
 
 /// The headings of the columns that identify a row.
@@ -104,7 +106,8 @@ fn figures(arguments: &Arguments, results: &Results) -> Section {
 }
 
 fn method(arguments: &Arguments, rows: &[Row]) -> String {
-    let (time, bytes) = (arguments.seconds(), arguments.value_bytes);
+    let time = arguments.seconds();
+    let values = values(arguments, rows);
     // A run that has ended early has measured its first row most often, and its last least often.
     let [most, fewest] = [0, rows.len() - 1].map(|index| rows[index].ranges.rounds);
     let rounds = if most == fewest {
@@ -113,9 +116,9 @@ fn method(arguments: &Arguments, rows: &[Row]) -> String {
         format!("{fewest} or {most}")
     };
     let mut sentences = vec![match most {
-        1 => format!("One round of {time:?}, with {bytes}-byte values."),
+        1 => format!("One round of {time:?}, with {values}."),
         _ => format!(
-            "Medians of {rounds} rounds of {time:?}, with {bytes}-byte values. The spread is the \
+            "Medians of {rounds} rounds of {time:?}, with {values}. The spread is the \
              range of the rounds' throughput, relative to the median."
         ),
     }];
@@ -145,6 +148,20 @@ fn method(arguments: &Arguments, rows: &[Row]) -> String {
     sentences.join(" ")
 }
 
+/// Such as "256-byte values (none in 2PC)".
+pub(super) fn values(arguments: &Arguments, rows: &[Row]) -> String {
+    let lacks_values = |row: &&Row| row.ignores.contains(&VALUE_BYTES);
+    let without = BTreeSet::from_iter(rows.iter().filter(lacks_values).map(|row| row.title));
+    let values = format!("{}-byte values", arguments.value_bytes);
+    if without.is_empty() {
+        values
+    } else if rows.iter().all(|row| lacks_values(&row)) {
+        "operations that have no values".to_owned()
+    } else {
+        format!("{values} (none in {})", Vec::from_iter(without).join(", "))
+    }
+}
+
 fn disk_limit(disk: &Disk) -> String {
     format!(
         "Disk limit: a sync takes {} ms on {}, so one client gets at most about {:.0} durable \
@@ -156,12 +173,15 @@ fn disk_limit(disk: &Disk) -> String {
 }
 
 /// A sentence for each operation in the rows, without repetitions.
-fn operations(arguments: &Arguments, rows: &[Row]) -> Vec<String> {
+pub(super) fn operations(arguments: &Arguments, rows: &[Row]) -> Vec<String> {
     let mut sentences = Vec::new();
     for row in rows {
         for work in row.median.work.split('+') {
             let meaning = meaning(row, work, arguments.skew.is_some());
-            let sentence = format!("{} {work}: {meaning}.", row.title);
+            let mut sentence = format!("{} {work}: {meaning}.", row.title);
+            if !row.ignores.is_empty() {
+                sentence += &format!(" It ignores {}.", row.ignores.join(" and "));
+            }
             if !sentences.contains(&sentence) {
                 sentences.push(sentence);
             }

@@ -69,9 +69,6 @@ struct Outcome {
 
 /// Cuts the network of each kind.
 pub(super) fn run(arguments: &Arguments, runner: &Runner, cluster: &Cluster) -> Result<()> {
-    if arguments.nodes[0] < 3 {
-        bail!("--cut needs at least 3 --nodes, to form a majority and a minority");
-    }
     let way = arguments.network.unwrap_or_else(Way::best);
     let mut outcomes = Vec::new();
     let measured = Kind::all().into_iter().try_for_each(|kind| {
