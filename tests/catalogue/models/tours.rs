@@ -114,8 +114,9 @@ fn the_facts_of_a_process_have_names_and_meanings() {
         let holds_nothing = |panel: &&Panel| panel.facts.iter().any(|it| it.name.is_empty());
         let processes = panels.filter(|panel| !panel.around && !holds_nothing(panel));
         let facts = processes.flat_map(|panel| &panel.facts);
-        // Every actor has these two, whose names say what they are.
-        let facts = facts.filter(|it| !["timers", "random choices"].contains(&&*it.name));
+        // Every actor has these three, whose names say what they are.
+        let general = ["timers", "pending", "random choices"];
+        let facts = facts.filter(|it| !general.contains(&&*it.name));
         let facts: Vec<_> = facts.collect();
         assert!(!facts.is_empty(), "{}", entry.name());
         for fact in facts {
