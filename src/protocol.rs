@@ -175,8 +175,8 @@ pub trait Protocol {
     );
 
     /// The timers that are set in `state`, in order. A driver that obeys [`Effect::SetTimer`] and
-    /// [`Effect::CancelTimer`] has exactly these timers running. The model checker derives the
-    /// timers from the state, so that they do not enlarge the state space.
+    /// [`Effect::CancelTimer`] has exactly these timers running. The in-memory cluster reads
+    /// this list, whereas nodes and actor models follow the effects.
     fn timers(&self, state: &Self::State) -> Vec<Self::Timer>;
 
     /// Classifies a timer that is set in `state`, so that a model with accurate timeouts knows when
