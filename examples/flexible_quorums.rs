@@ -38,7 +38,7 @@ fn measure(rules: &'static dyn Rules) -> Result<Measurement, Error> {
     // Nodes 0 and 1 are neighbours, and nodes 2 and 3 are 20 ms away from all others.
     let delay = |_, higher| Duration::from_millis(if higher >= 2 { 20 } else { 0 });
     let bench = Bench::default().leader(ProcessId(0)).delays(delay);
-    cluster.bench(&bench, |ticket| (ProcessId(0), request(ticket)))
+    cluster.bench(&bench.rounds(3), |ticket| (ProcessId(0), request(ticket)))
 }
 
 /// Opening a session takes one log entry, and the response repeats the ticket.
@@ -54,6 +54,7 @@ fn answers(sent: &Request<Register>, output: &Output<Register>) -> bool {
 fn main() -> Result<ExitCode, Error> {
     let status = Variant::raft(&Flexible).checks(CHECKS).main();
     if status == ExitCode::SUCCESS && std::env::args_os().len() == 1 {
+        eprintln!("measuring both variants, in three rounds each");
         println!("majorities: {}", measure(&Published)?);
         println!("flexible:   {}", measure(&Flexible)?);
     }

@@ -41,6 +41,7 @@
 //! * [`runtime`] is the event loop that connects a process to its storage and transport.
 //!
 //! [`deployment`] combines them to run a protocol of your own, and adds a service and a client.
+//! [`load`] has the results of its benchmark.
 //!
 //! Each of the remaining modules provides a service and its client:
 //!
@@ -73,6 +74,8 @@ pub mod ledger;
 #[doc(hidden)]
 #[expect(clippy::disallowed_methods, reason = "real links are not simulated")]
 pub mod links;
+#[expect(clippy::disallowed_methods, reason = "benchmarks are not simulated")]
+pub mod load;
 mod locks;
 mod log_service;
 mod network_error;

@@ -17,6 +17,7 @@ mod output;
 mod partition;
 mod place;
 mod processes;
+#[path = "../../node/command/src/bench/partition/promises.rs"]
 mod promises;
 mod python;
 #[path = "../commands/recorded.rs"]

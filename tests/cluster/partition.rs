@@ -23,6 +23,7 @@ pub fn assert_cut_is_as_promised(network: &[&str]) {
     let expected = [
         ("two-phase commit", &[][..], [Nothing, Nothing]),
         ("Raft", linearizable, [All, Nothing]),
+        ("Multi-Paxos", linearizable, [All, Nothing]),
         ("Paxos", linearizable, [All, Known]),
         ("ABD", promises::ABD, [All, Nothing]),
         (
@@ -52,6 +53,7 @@ pub fn assert_cut_is_as_promised(network: &[&str]) {
             "{outcome}"
         );
         assert_eq!(outcome["undecided"], Value::Array(Vec::new()), "{outcome}");
+        assert_eq!(outcome["has_kept_guarantees"], true, "{outcome}");
         let keeps = outcome["keeps"].as_array().unwrap();
         let kept = Consistency::ALL
             .iter()

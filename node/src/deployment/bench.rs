@@ -1,7 +1,7 @@
 //! Starts all nodes of a deployment on this machine, with slow links, and measures them.
 
-use std::cell::Cell;
-use std::fmt::{self, Debug, Display};
+use std::cell::{Cell, RefCell};
+use std::fmt::{self, Debug};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
@@ -15,13 +15,13 @@ use quorate::protocol::{ProcessId, Protocol};
 use super::client::check_clients;
 use super::counts::Counts;
 use super::in_memory::is_in_memory;
+use super::measurement::{Measurement, Tally};
 use super::server::Measuring;
-use super::{Deployment, Error, Server, Throughput, address_of};
+use super::{Deployment, Error, Server, address_of};
 use crate::environment::{elapsed, now};
 use crate::links::DelayedNetwork;
+use crate::load::Pacing;
 
-/// The longest warm-up, as in `quorate bench`.
-const WARM_UP_MAX: Duration = Duration::from_secs(1);
 /// The timeout of the first request. It doubles with each attempt.
 const FIRST_TIMEOUT: Duration = Duration::from_millis(100);
 /// How often the benchmark tests whether its nodes have connected.
@@ -31,14 +31,15 @@ const OUTPUTS_SHOWN: usize = 3;
 /// The factor by which the election timeouts of the intended followers grow.
 const FOLLOWER_PATIENCE: u32 = 20;
 
-/// The settings of [`Deployment::bench`]. By default, one client runs for a second, and the links
-/// add no delay.
+/// The settings of [`Deployment::bench`]. By default, one client runs for one round of a second,
+/// and the links add no delay.
 #[derive(Clone)]
 #[non_exhaustive]
 #[must_use]
 pub struct Bench {
     clients: usize,
     duration: Duration,
+    rounds: usize,
     delay: Arc<dyn Fn(usize, usize) -> Duration + Send + Sync>,
     leader: Option<ProcessId>,
     directory: PathBuf,
@@ -49,6 +50,7 @@ impl Default for Bench {
         Self {
             clients: 1,
             duration: Duration::from_secs(1),
+            rounds: 1,
             delay: Arc::new(|_, _| Duration::ZERO),
             leader: None,
             directory: PathBuf::from("."),
@@ -64,10 +66,15 @@ impl Bench {
         self
     }
 
-    /// Sets how long the measurement lasts. The warm-up before it lasts as long, but at most a
-    /// second.
+    /// Sets how long each round lasts. The warm-up before it lasts as long, but at most a second.
     pub fn duration(mut self, duration: Duration) -> Self {
         self.duration = duration;
+        self
+    }
+
+    /// Sets the number of rounds, whose medians and ranges are reported. Each has a new cluster.
+    pub fn rounds(mut self, count: usize) -> Self {
+        self.rounds = count;
         self
     }
 
@@ -104,68 +111,29 @@ impl Debug for Bench {
         f.debug_struct("Bench")
             .field("clients", &self.clients)
             .field("duration", &self.duration)
+            .field("rounds", &self.rounds)
             .field("leader", &self.leader)
             .field("directory", &self.directory)
             .finish_non_exhaustive()
     }
 }
 
-/// The result of [`Deployment::bench`].
-#[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
-pub struct Measurement {
-    /// The clients' throughput and latency.
-    pub throughput: Throughput,
-    /// The messages between nodes for each request, including heartbeats.
-    pub messages_per_request: f64,
-    /// The syncs of all nodes for each request.
-    pub syncs_per_request: f64,
-    /// Whether most requests waited for neither a message nor a sync. The throughput then says
-    /// nothing about agreement. Single-decree Paxos, for example, only repeats its decision.
-    pub is_answered_from_memory: bool,
-}
-
-impl Display for Measurement {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "{}; {} messages and {} syncs for each request",
-            self.throughput,
-            significant(self.messages_per_request),
-            significant(self.syncs_per_request)
-        )?;
-        if self.is_answered_from_memory {
-            f.write_str(
-                ". This measures no agreement: the nodes answer most requests from memory, as \
-                 when they repeat an earlier decision",
-            )?;
-        }
-        Ok(())
-    }
-}
-
-/// A count with at least two significant digits.
-fn significant(count: f64) -> String {
-    if count == 0.0 {
-        return "0".to_owned();
-    }
-    let decimals = (1.0 - count.log10().floor()).max(1.0) as usize;
-    format!("{count:.decimals$}")
-}
-
 impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
     /// Starts a new cluster on this machine, measures it, and removes it. The nodes listen on free
     /// loopback ports instead of their addresses.
     ///
-    /// `request(n)` returns the target node and the `n`th request, counting from 0. The load begins
-    /// once the nodes have connected and one request has been answered, which allows for an
-    /// election. Every answer counts as an operation, so the deployment's `answers` should not
-    /// accept a refusal.
+    /// `request(n)` returns the target node and the `n`th request, counting from 0 in each round.
+    /// The load begins once the nodes have connected and one request has been answered, which
+    /// allows for an election. Every answer counts as an operation, so the deployment's `answers`
+    /// should not accept a refusal. A request that fails is counted as an error.
+    ///
+    /// A node submits each request to the protocol by itself. The logs of `quorate bench` combine
+    /// waiting requests into batches, so they are faster with many clients.
     ///
     /// # Errors
     ///
     /// If a setting is invalid, the [directory](Bench::directory) is not on a disk, a node cannot
-    /// start, or a request gets no answer in time.
+    /// start, or no request of a round is answered.
     ///
     /// # Panics
     ///
@@ -179,20 +147,27 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
             return Err(Error::Setting("a benchmark needs a client".to_owned()));
         };
         check_clients(clients)?;
+        if bench.rounds == 0 {
+            return Err(Error::Setting("a benchmark needs a round".to_owned()));
+        }
         if let Some(leader) = bench.leader {
             address_of(&self.addresses, leader)?;
         }
         require_disk(&bench.directory)?;
-        let scratch = Scratch::create(&bench.directory)?;
-        let cluster = LocalCluster::start(self, bench, &scratch.0)?;
-        let sent = Cell::new(0);
-        let next = || request(sent.replace(sent.get() + 1));
-        let measured = cluster.measure(clients, bench.duration, &next);
-        // A node that has failed explains why its requests were not answered.
-        for server in cluster.servers {
-            server.stop()?;
+        let tally = RefCell::default();
+        for _ in 0..bench.rounds {
+            let scratch = Scratch::create(&bench.directory)?;
+            let cluster = LocalCluster::start(self, bench, &scratch.0)?;
+            let sent = Cell::new(0);
+            let next = || request(sent.replace(sent.get() + 1));
+            let measured = cluster.measure(clients, bench.duration, &next, &tally);
+            // A node that has failed explains why its requests were not answered.
+            for server in cluster.servers {
+                server.stop()?;
+            }
+            measured?;
         }
-        measured
+        Ok(Measurement::new(tally.into_inner()))
     }
 
     /// The same deployment at other addresses.
@@ -249,31 +224,47 @@ impl<P: Protocol + Clone + Send + 'static> LocalCluster<P> {
         })
     }
 
+    /// Adds a round to the tally.
     fn measure(
         &self,
         clients: NonZeroUsize,
         duration: Duration,
         next: &dyn Fn() -> (ProcessId, P::Request),
-    ) -> Result<Measurement, Error> {
+        tally: &RefCell<Tally>,
+    ) -> Result<(), Error> {
         self.await_links();
         self.await_first_answer(next)?;
         let client = self.deployment.client()?;
-        client.measure(clients, duration.min(WARM_UP_MAX), |_| next())?;
+        let count_error = |error| {
+            if !matches!(error, Error::Request { .. }) {
+                return Err(error);
+            }
+            let mut tally = tally.borrow_mut();
+            tally.errors += 1;
+            tally.first_error.get_or_insert(error);
+            Ok(())
+        };
+        let warm_up = duration.min(Pacing::default().warm_up);
+        client.load(clients, warm_up, next, &count_error)?;
         let sum = |count: fn(&Counts) -> u64| self.counts.iter().map(count).sum::<u64>();
-        let (messages, syncs) = (sum(Counts::messages), sum(Counts::syncs));
-        let throughput = client.measure(clients, duration, |_| next())?;
-        let per_request = |count: u64| count as f64 / throughput.requests as f64;
-        let messages_per_request = per_request(sum(Counts::messages) - messages);
-        let syncs_per_request = per_request(sum(Counts::syncs) - syncs);
-        // A batch has at most one request of each client, so this bounds the share of requests that
-        // have waited for a message or a sync.
-        let waiting_share_max = (messages_per_request + syncs_per_request) * clients.get() as f64;
-        Ok(Measurement {
-            throughput,
-            messages_per_request,
-            syncs_per_request,
-            is_answered_from_memory: waiting_share_max < 0.5,
-        })
+        let messages = sum(Counts::messages);
+        let syncs = sum(Counts::syncs);
+        let run = client.load(clients, duration, next, &count_error)?;
+        let mut tally = tally.borrow_mut();
+        if run.operations() == 0 {
+            return Err(tally
+                .first_error
+                .take()
+                .expect("each client sends a request"));
+        }
+        let per_request = |count: u64| Some(count as f64 / run.operations() as f64);
+        let mut sample = run.sample(&self.deployment.name, "request", clients.get());
+        sample.measured.messages_per_operation = per_request(sum(Counts::messages) - messages);
+        sample.measured.syncs_per_operation = per_request(sum(Counts::syncs) - syncs);
+        tally.samples.push(sample);
+        tally.requests += run.operations();
+        tally.elapsed += run.elapsed();
+        Ok(())
     }
 
     /// A node drops its messages until it has connected, and a protocol need not resend them. This

@@ -7,7 +7,6 @@ use std::num::NonZeroUsize;
 use std::time::Duration;
 
 use derive_where::derive_where;
-use futures_util::future::try_join_all;
 use quorate::codec;
 use quorate::protocol::{ProcessId, Protocol};
 use tokio::runtime::Runtime;
@@ -17,7 +16,8 @@ use super::service::Answer;
 use super::{Deployment, Error, PROTOCOL, address_of, event_loop};
 use crate::advice::Audience;
 use crate::backoff::{Backoff, Clue, has_time};
-use crate::environment::{deadline_in, elapsed, now};
+use crate::environment::deadline_in;
+use crate::load::{Measured, Pacing, Schedule};
 use crate::pending::FULL;
 use crate::tls::{Files, Tls};
 use crate::transport::{self, Address, CallError, Calls, TransportSettings};
@@ -84,28 +84,29 @@ impl<P: Protocol> Client<P> {
         request: impl Fn(u64) -> (ProcessId, P::Request),
     ) -> Result<Throughput, Error> {
         check_clients(clients)?;
-        let (start, sequence) = (now(), Cell::new(0));
-        let client = async || {
-            let mut latencies = Vec::new();
-            while latencies.is_empty() || elapsed(start) < duration {
-                let (node, request) = request(sequence.replace(sequence.get() + 1));
-                let sent = now();
-                self.call(node, &request).await?;
-                latencies.push(elapsed(sent));
-            }
-            Ok::<_, Error>(latencies)
+        let sequence = Cell::new(0);
+        let next = || request(sequence.replace(sequence.get() + 1));
+        let run = self.load(clients, duration, &next, &Err)?;
+        let latencies = run.sample("", "", clients.get()).measured;
+        Ok(Throughput::new(run.operations(), run.elapsed(), &latencies))
+    }
+
+    /// Runs the closed loop of `quorate bench`.
+    pub(super) fn load(
+        &self,
+        clients: NonZeroUsize,
+        duration: Duration,
+        next: &dyn Fn() -> (ProcessId, P::Request),
+        on_error: &dyn Fn(Error) -> Result<(), Error>,
+    ) -> Result<Schedule, Error> {
+        // Each client sends at least one request.
+        let schedule = Schedule::new(Pacing::default(), duration.max(Duration::from_nanos(1)));
+        let submit = async |(): &mut ()| {
+            let (node, request) = next();
+            self.call(node, &request).await.map(drop)
         };
-        let latencies = self.block_on(try_join_all((0..clients.get()).map(|_| client())))?;
-        let elapsed = elapsed(start);
-        let mut latencies = latencies.concat();
-        latencies.sort_unstable();
-        let percentile = |percent: usize| latencies[(latencies.len() * percent).div_ceil(100) - 1];
-        Ok(Throughput {
-            requests: latencies.len() as u64,
-            elapsed,
-            median: percentile(50),
-            p99: percentile(99),
-        })
+        self.block_on(schedule.run(&mut vec![(); clients.get()], &submit, on_error))?;
+        Ok(schedule)
     }
 
     /// Runs a future to completion.
@@ -189,6 +190,15 @@ pub struct Throughput {
 }
 
 impl Throughput {
+    pub(super) fn new(requests: u64, elapsed: Duration, latencies: &Measured) -> Self {
+        Self {
+            requests,
+            elapsed,
+            median: Duration::from_secs_f64(latencies.p50_milliseconds / 1e3),
+            p99: Duration::from_secs_f64(latencies.p99_milliseconds / 1e3),
+        }
+    }
+
     /// Requests per second.
     pub fn per_second(&self) -> f64 {
         self.requests as f64 / self.elapsed.as_secs_f64()

@@ -42,15 +42,17 @@ mod client;
 mod counts;
 mod error;
 mod in_memory;
+mod measurement;
 mod server;
 mod service;
 mod stores;
 
-pub use bench::{Bench, Measurement};
+pub use bench::Bench;
 pub use client::{Client, Throughput};
 pub use error::Error;
 #[doc(hidden)]
 pub use in_memory::is_in_memory;
+pub use measurement::Measurement;
 pub use server::Server;
 pub(crate) use stores::Stores;
 

@@ -58,6 +58,13 @@ impl Client {
         self
     }
 
+    /// Sets the node that the client uses until that node fails. The default is a random node.
+    #[must_use]
+    pub fn starting_at(mut self, node: ProcessId) -> Self {
+        self.next = AtomicU16::new(node.0);
+        self
+    }
+
     /// The id and address of each node.
     pub fn nodes(&self) -> impl Iterator<Item = (ProcessId, &Address)> {
         self.calls.nodes()

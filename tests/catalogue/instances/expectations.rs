@@ -14,7 +14,7 @@ use quorate_models::replication::protocols::{
 
 #[path = "../../commands/bench/delays.rs"]
 mod delays;
-#[path = "../../cluster/promises.rs"]
+#[path = "../../../node/command/src/bench/partition/promises.rs"]
 mod promises;
 
 /// The message delays that the models count, adjusted to the view of a client.

@@ -114,3 +114,13 @@ fn the_ranges_of_a_baseline_of_version_1_still_give_a_verdict() {
     assert_eq!(change["verdict"], "faster");
     assert!(change["messages"].is_null(), "{change}");
 }
+
+#[test]
+fn a_load_of_only_writes_finds_the_row_that_an_older_release_named_after_both_operations() {
+    let site = Site::new();
+    let mut saved = saved(&site);
+    assert_eq!(saved["rows"][0]["work"], "put");
+    saved["rows"][0]["work"] = "put+get".into();
+    set_rounds(&mut saved, [1e-30; 3]);
+    assert_eq!(change(&site, &saved, FLAGS)["verdict"], "faster");
+}

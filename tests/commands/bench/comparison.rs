@@ -23,7 +23,7 @@ fn all_protocols_share_one_table_that_explains_their_operations() {
     );
     assert_eq!(
         rows[0].join(" "),
-        "protocol operation clients ops/s spread p50 p99 max msgs syncs"
+        "protocol operation clients ops/s spread p50 p99 p99.9 max"
     );
     let names = Vec::from_iter(rows[2..].iter().map(|row| row[..2].join(" ")));
     let expected = [
@@ -41,8 +41,12 @@ fn all_protocols_share_one_table_that_explains_their_operations() {
         assert!(notes.contains(&format!("\n{name}: ")), "{notes}");
     }
     assert!(notes.contains("Disk limit: a sync takes"), "{notes}");
-    for write in rows[2..].iter().step_by(2) {
-        let [messages, syncs] = [9, 10].map(|column| write[column].parse::<f64>().unwrap());
+    let (_, costs) = notes.split_once("Cost of one operation:").unwrap();
+    let costs = Vec::from_iter(costs.lines().filter(|line| line.contains("µs")));
+    assert_eq!(costs.len(), expected.len());
+    for write in costs.iter().step_by(2) {
+        let write = Vec::from_iter(write.split_whitespace());
+        let [messages, syncs] = [7, 8].map(|column| write[column].parse::<f64>().unwrap());
         assert!(messages >= 2.0 && syncs >= 1.0, "{output}");
     }
 }

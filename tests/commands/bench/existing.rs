@@ -35,7 +35,7 @@ fn a_benchmark_over_tls_leaves_exactly_the_keys_that_the_cluster_had() {
     cluster.prints(0, ["certificate", "client", "viewer", "--role", "read"]);
     site.refuses(&format!("{config} --identity viewer"), 7, "role");
     let report = format!("{config} --report {}", cluster.file().display());
-    site.refuses(&report, 1, "--config and --report name the same file");
+    site.refuses(&report, 2, "--config and --report name the same file");
     running.stop();
 }
 

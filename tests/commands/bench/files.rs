@@ -127,11 +127,15 @@ fn files_that_cannot_be_used_are_refused_before_measuring_and_stay_unchanged() {
         ("--baseline partial", "it is damaged: missing field"),
         ("--report missing/page", "cannot write missing/page"),
         ("--plot .", "cannot write ."),
+    ] {
+        site.refuses(flags, 1, cause);
+    }
+    for (flags, cause) in [
         ("--save-baseline quorate-bench/base", "removed afterwards"),
         ("--baseline text --report ./text", "name the same file"),
         ("--save-baseline new --report new", "name the same file"),
     ] {
-        site.refuses(flags, 1, cause);
+        site.refuses(flags, 2, cause);
     }
     for (name, contents) in files {
         assert_eq!(fs::read_to_string(site.path(name)).unwrap(), contents);

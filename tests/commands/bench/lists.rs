@@ -1,8 +1,9 @@
-//! Lists of values for `--nodes` and `--delay-ms`.
+//! Lists of values for `--nodes`, `--delay-ms` and `--value-bytes`.
 
 use std::fs;
 
 use quorate_test_support::Text;
+use serde_json::json;
 
 use super::{Site, number};
 
@@ -46,6 +47,9 @@ fn a_list_that_cannot_be_measured_is_refused() {
     let site = Site::new();
     for (flags, cause) in [
         ("--nodes 1,3 --delay-ms 1,2", "only one of"),
+        ("--nodes 1,3 --value-bytes 1,2", "only one of"),
+        ("--value-bytes 1,1", "repeats a value"),
+        ("--protocol 2pc --value-bytes 1,2", "only those have values"),
         ("--nodes 3,3", "repeats a value"),
         ("--nodes 3,5 --snapshots", "only one value"),
         ("--delay-ms 1,2 --rounds 1 --history h", "only one value"),
@@ -53,4 +57,34 @@ fn a_list_that_cannot_be_measured_is_refused() {
     ] {
         site.refuses(flags, 2, cause);
     }
+}
+
+#[test]
+fn each_size_of_values_has_its_own_workload_and_two_phase_commit_is_measured_once() {
+    let flags = "--protocol raft,2pc --nodes 2 --value-bytes 8,4096 --read-percent 0 --rounds 1";
+    let rows = Site::new().rows(flags);
+    let sizes = Vec::from_iter(
+        rows.iter()
+            .map(|row| row["workload"]["value_bytes"].as_u64()),
+    );
+    assert_eq!(sizes, [Some(8), Some(4096), None]);
+    let workload = json!({"seconds": 0.1, "connections": 8, "rate": null, "read_percent": 0,
+        "value_bytes": 4096, "keys": 10, "skew": null, "tls": false});
+    assert_eq!(rows[1]["workload"], workload);
+}
+
+#[test]
+fn a_plot_against_the_size_of_values_has_a_bar_for_each_point_and_the_table_has_cpu_times() {
+    let site = Site::new();
+    let flags = "--nodes 1 --value-bytes 8,4096 --read-percent 0 --rounds 2 --plot plot.svg";
+    site.run(flags)
+        .0
+        .assert_contains_all(&["Raft, 4096 B", "node CPU", " µs"]);
+    let plot = fs::read_to_string(site.path("plot.svg")).unwrap();
+    plot.assert_contains_all(&[
+        "size of a value in bytes",
+        "\nWrites\n",
+        "median of 2 rounds",
+    ]);
+    assert_eq!(plot.matches("stroke-width=\"5\"").count(), 4);
 }

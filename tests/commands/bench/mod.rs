@@ -12,6 +12,7 @@ mod comparison;
 mod delays;
 mod directory;
 mod existing;
+mod faults;
 mod files;
 mod honesty;
 mod limits;

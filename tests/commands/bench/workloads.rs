@@ -76,10 +76,7 @@ fn skewed_keys_follow_zipfs_distribution() {
 fn a_skewed_load_of_reads_first_writes_every_key_and_then_reads_mostly_the_first() {
     let site = Site::new();
     let rows = site.rows("--nodes 1 --read-percent 100 --skew 10 --clients 16 --history h");
-    assert_eq!(
-        Vec::from_iter(rows.iter().map(|row| &row["work"])),
-        ["put+get"]
-    );
+    assert_eq!(Vec::from_iter(rows.iter().map(|row| &row["work"])), ["get"]);
     let mut events = json_lines(&fs::read_to_string(site.path("h")).unwrap());
     events.retain(|event| event["type"] == "ok");
     let (reads, writes): (Vec<_>, Vec<_>) = events.iter().partition(|it| it["f"] == "read");

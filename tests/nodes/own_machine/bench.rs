@@ -1,5 +1,6 @@
 //! `Deployment::bench`.
 
+use std::cell::Cell;
 use std::time::Duration;
 
 use quorate::protocol::{Effects, Input, ProcessId, Protocol};
@@ -64,6 +65,7 @@ fn a_benchmark_that_cannot_work_names_the_cause() {
     error(led_by(0), 1).assert_contains("NotLeader");
     error(led_by(3), 0).assert_contains("there is no node 3");
     error(led_by(0), 3).assert_contains("there is no node 3");
+    error(led_by(0).rounds(0), 0).assert_contains("needs a round");
     error(led_by(0).clients(0), 0).assert_contains("needs a client");
 }
 
@@ -117,4 +119,32 @@ fn a_benchmark_loses_no_message_to_a_link_that_is_still_connecting() {
     let request = |ticket| (ProcessId(0), ticket >= 8);
     let deployment = deployment.timeout(Duration::from_secs(20));
     deployment.bench(&bench, request).unwrap();
+}
+
+#[test]
+fn failed_requests_are_counted_and_the_rounds_give_a_row_with_ranges() {
+    let addresses = ["one.invalid:1", "two.invalid:1"];
+    // Nothing answers a request that is `true`.
+    let deployment = Deployment::new("echo", Echo, addresses, |lost, ()| !lost).unwrap();
+    let bench = Bench::default()
+        .rounds(2)
+        .duration(Duration::from_millis(50))
+        .directory(env!("CARGO_TARGET_TMPDIR"));
+    let lost = Cell::new(0);
+    let request = |ticket| {
+        lost.update(|count| count + u64::from(ticket == 1));
+        (ProcessId(0), ticket == 1)
+    };
+    let deployment = deployment.timeout(Duration::from_millis(500));
+    let measured = deployment.bench(&bench, request).unwrap();
+    assert_eq!(lost.get(), 2);
+    let row: serde_json::Value = serde_json::from_str(&measured.json()).unwrap();
+    assert_eq!([&row["errors"], &row["rounds"]], [2, 2], "{row}");
+    assert!(row["operations_per_second_range"]["min"].as_f64() > Some(0.0));
+    let text = measured.to_string();
+    text.assert_contains_all(&[
+        "The 2 rounds reached",
+        "Failed requests: 2",
+        "does not batch",
+    ]);
 }

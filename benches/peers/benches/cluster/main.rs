@@ -74,8 +74,7 @@ async fn run(mut arguments: Arguments) -> Result<()> {
     let disk = Disk::measure(&directory)?;
     println!("{disk}");
     let cases = measure(&contenders, &arguments).await?;
-    let medians = report::medians(&cases);
-    println!("{}", table(&medians));
+    println!("{}", table(&report::medians(&cases)));
     report::print_ratios(&cases, arguments.tls);
     if arguments.markdown {
         report::print_markdown(&cases, arguments.tls);
@@ -83,7 +82,7 @@ async fn run(mut arguments: Arguments) -> Result<()> {
     report::print_warnings(&cases);
     if let Some(file) = &arguments.plot {
         let title = format!("{}-byte values; {disk}", arguments.value_bytes);
-        plot(&medians, &title, file)
+        plot(&report::summaries(&cases), &title, file)
             .map_err(|error| anyhow!("cannot draw {}: {error}", file.display()))?;
     }
     Ok(())

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use quorate_command::load::{Measured, Sample, disagree, is_stall};
+use quorate_command::load::{Measured, Sample, Summary, disagree, is_stall};
 
 use crate::quorate;
 use crate::statistics::{Spread, median_by};
@@ -163,6 +163,16 @@ impl Pair<'_> {
 pub fn medians(cases: &[Case]) -> Vec<Measured> {
     let series = cases.iter().flat_map(|case| &case.series);
     series.map(|series| series.median().clone()).collect()
+}
+
+/// The medians and ranges of each operation on each system.
+pub fn summaries(cases: &[Case]) -> Vec<Summary> {
+    let summary = |series: &Series| {
+        let sample = |row: &Measured| Sample::new(row.clone(), series.longest_milliseconds);
+        Summary::of(&Vec::from_iter(series.rounds.iter().map(sample)))
+    };
+    let series = cases.iter().flat_map(|case| &case.series);
+    series.map(summary).collect()
 }
 
 pub fn print_ratios(cases: &[Case], has_tls: bool) {

@@ -13,12 +13,13 @@ use quorate::timing::ROUND_TRIP_MAX;
 use quorate_command::load::{Pacing, free_ports};
 use quorate_node::key_value::VALUE_MAX;
 
+use super::failover::Victim;
 use super::partition::Way;
 use super::snapshots::SAMPLE_WITHIN;
 use super::sweep::Sweep;
 use super::workload::Workload;
 use crate::certificates::credentials;
-use crate::config::{Cluster, ObjectArguments, Protocol, TlsSettings};
+use crate::config::{Cluster, ObjectArguments, ObjectKind, Protocol, TlsSettings};
 use crate::output::Format;
 
 /// The flags of experiments that have their own loads and results.
@@ -44,18 +45,28 @@ pub(crate) struct Arguments {
     /// Compare the kinds of replication, from the strongest to the weakest.
     #[arg(long, conflicts_with_all = ["protocol", "reads", "replication", "quorums", "objects", "port", "history", "plot"])]
     pub(super) kinds: bool,
-    /// Partition a cluster of each protocol, and then heal it.
+    /// Partition a cluster of each kind or --protocol, and then heal it.
     ///
-    /// Reports each side's throughput and the history's consistency.
-    #[arg(long, conflicts_with_all = ["kinds", "protocol", "reads", "replication", "quorums", "objects", "port", "history",
-        "metrics", "value_bytes", "connections"])]
+    /// Reports each side's throughput, and checks the protocol's guarantees.
+    #[arg(long, conflicts_with_all = ["kinds", "port", "history", "metrics", "value_bytes", "connections"])]
     pub(super) cut: bool,
-    /// Measure how long Raft or Multi-Paxos is down when its leader changes.
+    /// Measure how long clients wait when a node fails.
     ///
-    /// Runs 15 transfers, 15 graceful stops and 15 kills.
-    #[arg(long, conflicts_with_all = ["kinds", "cut", "replication", "quorums", "objects", "history",
-        "metrics", "value_bytes", "connections", "seconds", "plot"])]
+    /// Raft and Multi-Paxos get 15 transfers, 15 graceful stops and 15 kills.
+    ///
+    /// Other protocols, --kill, --plot or --seconds give a timeline instead.
+    ///
+    /// It kills and restarts one node, and then verifies all writes.
+    #[arg(long, conflicts_with_all = ["kinds", "cut", "history", "metrics", "value_bytes", "connections"])]
     pub(super) failover: bool,
+    /// With --failover: the node to kill [default: leader,follower].
+    #[arg(
+        long,
+        value_name = "NODE",
+        value_delimiter = ',',
+        requires = "failover"
+    )]
+    pub(super) kill: Vec<Victim>,
     /// Measure the effect of large Raft snapshots on clients.
     #[arg(long, conflicts_with_all = ["kinds", "cut", "failover", "protocol", "reads", "replication", "quorums", "objects", "history", "plot"])]
     pub(super) snapshots: bool,
@@ -68,6 +79,8 @@ pub(crate) struct Arguments {
     /// The number of keys, registers or shared accounts.
     ///
     /// With --snapshots or --replacement, the default is 1000000.
+    ///
+    /// With a list of --value-bytes, it is 1000, or as many as fit in 64 MiB.
     ///
     /// [default: 10000 with Raft or Multi-Paxos, otherwise 1000]
     #[arg(long, conflicts_with_all = ["cut", "failover"], value_parser = clap::value_parser!(u64).range(1..=KEYS_MAX))]
@@ -83,7 +96,7 @@ pub(crate) struct Arguments {
     ///
     /// With --replacement, the default is 8. With --rate, it is 256.
     ///
-    /// With a list of protocols or nodes, --config or --delay-ms, it is 1,64.
+    /// With a list of protocols or sizes, --config or --delay-ms, it is 1,64.
     ///
     /// [default: 1,64,256,1000]
     #[arg(long, value_delimiter = ',', value_parser = size(1, CLIENTS_MAX))]
@@ -93,9 +106,9 @@ pub(crate) struct Arguments {
     pub(super) connections: usize,
     /// The duration of each measurement, excluding the warm-up.
     ///
-    /// With --cut: the duration of each of the three phases.
+    /// With --cut or --failover: the duration of each of the three phases.
     ///
-    /// [default: 5; with a list of protocols, nodes or delays: 1]
+    /// [default: 5; with --failover: 2; to compare a list of values: 1]
     #[arg(long, value_parser = seconds)]
     seconds: Option<Duration>,
     /// Repeat all measurements, and report medians and ranges.
@@ -137,10 +150,12 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "NAME", requires = "config", value_parser = credentials::client_name)]
     pub(super) identity: Option<String>,
     /// The size of a value in bytes.
-    #[arg(long, default_value_t = 256, value_parser = size(0, VALUE_MAX as u64))]
-    pub(super) value_bytes: usize,
-    /// The protocol, or a list to compare, such as raft,2pc,3pc.
-    #[arg(long, default_value = "raft", value_delimiter = ',', value_parser = protocols())]
+    ///
+    /// A list, such as 256,65536, measures each size, and plots against it.
+    #[arg(long, default_value = "256", value_delimiter = ',', value_parser = size(0, VALUE_MAX as u64))]
+    pub(super) value_bytes: Vec<usize>,
+    /// The protocol, or a list such as raft,2pc,3pc [default: raft].
+    #[arg(long, value_delimiter = ',', value_parser = protocols())]
     protocol: Vec<Selection>,
     #[command(flatten)]
     pub(super) objects: ObjectArguments,
@@ -240,11 +255,6 @@ fn has_repetition<T: Ord>(values: &[T]) -> bool {
 impl Arguments {
     /// Refuses the combinations that the parser cannot.
     pub(super) fn check(&self) -> Result<()> {
-        if self.failover && !self.protocols().iter().all(|it| it.has_keys()) {
-            bail!(
-                "--failover needs a leader: use --protocol raft, multi-paxos or raft,multi-paxos"
-            );
-        }
         if self.failover && self.delay_ms.iter().any(|it| *it > ROUND_TRIP_MAX / 2) {
             bail!(
                 "--failover keeps the default timeouts, which support a --delay-ms of at most {}",
@@ -259,23 +269,38 @@ impl Arguments {
     }
 
     fn check_lists(&self) -> Result<()> {
-        if self.nodes.len() > 1 && self.delay_ms.len() > 1 {
-            bail!("only one of --nodes and --delay-ms may have a list of values");
+        let lengths = [
+            self.nodes.len(),
+            self.delay_ms.len(),
+            self.value_bytes.len(),
+        ];
+        if lengths.iter().filter(|length| **length > 1).count() > 1 {
+            bail!("only one of --nodes, --delay-ms and --value-bytes may have a list of values");
         }
-        if has_repetition(&self.nodes) || has_repetition(&self.delay_ms) {
-            bail!("the list of --nodes or --delay-ms repeats a value");
+        if has_repetition(&self.nodes)
+            || has_repetition(&self.delay_ms)
+            || has_repetition(&self.value_bytes)
+        {
+            bail!("the list of --nodes, --delay-ms or --value-bytes repeats a value");
         }
         let is_experiment = self.cut || self.failover || self.snapshots || self.replacement;
         if self.sweep().is_some() && (is_experiment || self.history.is_some()) {
             bail!(
                 "--cut, --failover, --snapshots, --replacement and --history take only one value \
-                 of --nodes and --delay-ms"
+                 of --nodes, --delay-ms and --value-bytes"
             );
         }
         Ok(())
     }
 
     fn check_experiments(&self) -> Result<()> {
+        let ObjectArguments { reads, objects, .. } = self.objects;
+        if (self.cut || self.failover) && objects.is_some_and(|it| it != ObjectKind::Registers) {
+            bail!("--cut and --failover support only --objects registers");
+        }
+        if self.compares_kinds() && reads.is_some() {
+            bail!("with --cut, --reads needs --protocol");
+        }
         let has_minority = self.nodes[0] >= 3;
         if self.cut && !has_minority {
             bail!("--cut needs at least 3 --nodes, to form a majority and a minority");
@@ -302,6 +327,8 @@ impl Arguments {
             Some(Sweep::Nodes)
         } else if self.delay_ms.len() > 1 {
             Some(Sweep::Delay)
+        } else if self.value_bytes.len() > 1 {
+            Some(Sweep::ValueSize)
         } else {
             None
         }
@@ -320,6 +347,21 @@ impl Arguments {
         self.has_list() || self.sweep().is_some()
     }
 
+    /// Whether the run has a cluster of each kind, instead of the chosen protocols.
+    pub(super) fn compares_kinds(&self) -> bool {
+        self.kinds || (self.cut && self.protocol.is_empty())
+    }
+
+    /// Whether `--failover` repeats changes of the leader, instead of recording a timeline.
+    pub(super) fn has_trials(&self) -> bool {
+        let has_leaders = self.protocols().iter().all(|it| it.has_keys());
+        has_leaders && self.kill.is_empty() && self.plot.is_none() && self.seconds.is_none()
+    }
+
+    pub(super) fn value_bytes_max(&self) -> usize {
+        *self.value_bytes.iter().max().expect("there is a default")
+    }
+
     /// The file that collects the logs of all nodes.
     pub(super) fn log(&self) -> PathBuf {
         self.directory.join("nodes.log")
@@ -327,6 +369,9 @@ impl Arguments {
 
     /// The chosen protocols, without repetitions.
     pub(super) fn protocols(&self) -> Vec<Protocol> {
+        if self.protocol.is_empty() {
+            return vec![Protocol::Raft];
+        }
         let mut protocols = Vec::new();
         for protocol in self.protocol.iter().flat_map(|selection| &selection.0) {
             if !protocols.contains(protocol) {
@@ -342,7 +387,13 @@ impl Arguments {
     }
 
     pub(super) fn seconds(&self) -> Duration {
-        let default = if self.compares() { 1 } else { 5 };
+        let default = if self.failover {
+            2
+        } else if self.compares() && !self.cut {
+            1
+        } else {
+            5
+        };
         self.seconds.unwrap_or(Duration::from_secs(default))
     }
 
@@ -384,28 +435,34 @@ impl Arguments {
         }
     }
 
+    /// The workload with the largest values.
     pub(super) fn workload(&self) -> Workload {
         let mut pacing = Pacing::default();
         pacing.rate = self.rate;
         if self.compares() {
             pacing.warm_up = pacing.warm_up.min(self.seconds() / 4);
         }
-        Workload {
+        let mut workload = Workload {
             connections: self.connections,
             time: self.seconds(),
             pacing,
-            value_bytes: self.value_bytes,
+            value_bytes: self.value_bytes_max(),
             keys: self.keys,
             skew: self.skew,
             read_percent: self.read_percent,
             compares_services: self.has_list(),
+        };
+        if self.value_bytes.len() > 1 && self.keys.is_none() {
+            workload.keys = Some(workload.preloadable().min(1000));
         }
+        workload
     }
 
     /// A new local cluster of one of the chosen protocols.
     pub(super) fn cluster(&self, protocol: Protocol, nodes: u16) -> Result<Cluster> {
+        let compares = self.compares() && !self.cut && !self.failover;
         let metrics =
-            self.metrics || self.kinds || self.snapshots || self.compares() || self.has_baseline();
+            self.metrics || self.kinds || self.snapshots || compares || self.has_baseline();
         let ports = nodes.saturating_mul(1 + u16::from(metrics));
         let port = self.port.unwrap_or_else(|| free_ports(ports));
         let mut cluster = Cluster::local("bench", protocol, nodes, port, metrics)?;

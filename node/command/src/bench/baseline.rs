@@ -4,10 +4,11 @@ use std::fs::File;
 use std::path::Path;
 
 use anyhow::{Context, Result, bail};
+use quorate_command::load::{Range, Ranges};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::rows::{Range, Ranges, Row, Series};
+use super::rows::{Row, Series};
 use super::setup::Setup;
 use crate::client::values::read_at_most;
 
@@ -53,9 +54,9 @@ impl Baseline {
     pub(super) fn text_of(setup: &Setup, rows: &[Row]) -> Result<String> {
         let saved = |row: &Row| SavedRow {
             title: row.label.clone(),
-            work: row.median.work.clone(),
-            clients: row.median.clients,
-            ranges: row.ranges,
+            work: row.summary.median.work.clone(),
+            clients: row.summary.median.clients,
+            ranges: row.summary.ranges,
             series: row.series.clone(),
         };
         let baseline = Self {
@@ -91,12 +92,25 @@ impl Baseline {
         if baseline.version == 1 {
             baseline.rows.iter_mut().for_each(SavedRow::migrate);
         }
+        // Release 0.3.0 and earlier named these loads after both operations.
+        let share = baseline.setup.workload.get("share of reads");
+        for row in &mut baseline.rows {
+            row.work = match (row.work.split_once('+'), share.map(String::as_str)) {
+                (Some((write, _)), Some("0%")) => write.to_owned(),
+                (Some((_, read)), Some("100%")) => read.to_owned(),
+                _ => continue,
+            };
+        }
         Ok(baseline)
     }
 
     /// The saved row of the same measurement.
     pub(super) fn row_like(&self, row: &Row) -> Option<&SavedRow> {
-        let key = (&row.label, &row.median.work, row.median.clients);
+        let key = (
+            &row.label,
+            &row.summary.median.work,
+            row.summary.median.clients,
+        );
         let mut rows = self.rows.iter();
         rows.find(|it| (&it.title, &it.work, it.clients) == key)
     }

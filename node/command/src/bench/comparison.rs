@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Result, bail};
+use quorate_command::load::Range;
 use serde::Serialize;
 
 use super::Arguments;
 use super::baseline::Baseline;
-use super::rows::{Range, Row};
+use super::rows::Row;
 use super::setup::{Facts, Setup};
 use super::significance::{Finding, Test};
 use super::sweep::Sweep;
@@ -56,6 +57,7 @@ impl Comparison {
         let listed = arguments.sweep().map(|sweep| match sweep {
             Sweep::Nodes => "nodes",
             Sweep::Delay => "delay",
+            Sweep::ValueSize => "value size",
         });
         let mut differences = differences_in("workload", &old.workload, &new.workload, listed);
         differences.extend(differences_in("machine", &old.machine, &new.machine, None));
@@ -110,7 +112,7 @@ impl Comparison {
             test.compare_times(&old.operations_per_second, &new.operations_per_second)
         };
         let speed = speed.filter(|_| self.differences.is_empty());
-        let (before, now) = (saved.ranges, &row.median);
+        let (before, now) = (saved.ranges, &row.summary.median);
         Some(Change {
             operations_per_second_ratio: now.operations_per_second
                 / before.operations_per_second_range.median,

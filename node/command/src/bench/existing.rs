@@ -80,7 +80,7 @@ async fn load(
     samples: &mut Vec<Sample>,
 ) -> Result<()> {
     let was_covered = has_metrics_of_members(bench.cluster).await;
-    plan.load(target.title, bench, samples).await?;
+    plan.load(&target.label(), bench, samples).await?;
     if !was_covered || !has_metrics_of_members(bench.cluster).await {
         let reason = "the members differ from the nodes whose `metrics` the cluster file lists";
         (samples.iter_mut()).for_each(|sample| sample.omit_counts(reason.to_owned()));

@@ -50,6 +50,11 @@ impl Kind {
                 Protocol::TwoPhaseCommit,
             ),
             kind("Raft", "a log by consensus (Raft)", Protocol::Raft),
+            kind(
+                "Multi-Paxos",
+                "a log by consensus (Multi-Paxos)",
+                Protocol::MultiPaxos,
+            ),
             kind("Paxos", "write-once registers (Paxos)", Protocol::Paxos),
             kind("ABD", "quorums, two phases (ABD)", Protocol::Abd),
             primary(

@@ -27,22 +27,26 @@ pub(super) fn check(arguments: &Arguments) -> Result<(), String> {
              {CONNECTIONS_MAX}"
         ));
     }
-    if clients * arguments.value_bytes as u64 > OUTSTANDING_BYTES_MAX {
+    if clients * arguments.value_bytes_max() as u64 > OUTSTANDING_BYTES_MAX {
         return Err(format!(
             "{clients} clients would have more than 1 GiB of values outstanding: lower --clients \
              or --value-bytes"
         ));
     }
-    check_memory(arguments, has_log)
+    check_memory(arguments)
 }
 
 /// Each node of a local cluster keeps all values in memory.
-fn check_memory(arguments: &Arguments, has_log: bool) -> Result<(), String> {
+fn check_memory(arguments: &Arguments) -> Result<(), String> {
     let workload = arguments.workload();
     let keys = if arguments.snapshots || arguments.replacement {
         arguments.many_keys()
     } else if workload.reads_all() && arguments.config.is_none() {
-        workload.keys.unwrap_or(if has_log { 10_000 } else { 1000 })
+        let keys = arguments
+            .protocols()
+            .into_iter()
+            .map(|it| workload.keys_of(it));
+        keys.max().expect("there is a default")
     } else {
         return Ok(());
     };

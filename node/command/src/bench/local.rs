@@ -1,15 +1,16 @@
 //! A new cluster of processes on this machine, which lives for one round.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
+use std::time::Duration;
 
-use anyhow::{Result, bail};
+use anyhow::{Result, ensure};
 use quorate_command::load::Sample;
 use quorate_node::links::DelayedNetwork;
 
-use super::delay;
 use super::plan::Plan;
 use super::target::Target;
+use super::{Arguments, delay};
 use crate::cluster::creation::make;
 use crate::cluster::processes::Running;
 use crate::config::Cluster;
@@ -20,55 +21,84 @@ pub(super) async fn measure(
     target: &Target,
     samples: &mut Vec<Sample>,
 ) -> Result<()> {
-    let arguments = plan.arguments;
-    let directory = arguments.directory.join("cluster");
-    fs::create_dir(&directory)?;
-    let file = directory.join("cluster.toml");
     let mut cluster = target.cluster.clone();
-    let mut network = None;
     if let Some(delay) = target.delay {
         delay::stretch_timeouts(&mut cluster, delay);
-        network = Some(delay::network(&cluster, delay)?);
     }
-    let mut cluster = make(&cluster, &directory, &file)?;
-    cluster.load_client(&file, None)?;
-    let mut running = start(&cluster, network.as_ref(), &directory, &arguments.log())?;
-    let processes = running.processes();
-    let load = async {
-        if !cluster.service().serves(&cluster, &[]).await {
-            bail!("the cluster did not become ready in time");
-        }
-        let bench = plan.bench(&cluster, &processes);
-        plan.load(&target.label(), bench, samples).await
-    };
+    let mut nodes = LocalCluster::start(plan.arguments, &cluster, target.delay).await?;
+    let processes = nodes.running.processes();
+    let label = target.label();
     let measured = tokio::select! {
-        measured = load => measured,
-        ended = running.first_to_end() => Err(ended),
+        measured = plan.load(&label, plan.bench(&nodes.cluster, &processes), samples) => measured,
+        ended = nodes.running.first_to_end() => Err(ended),
     };
-    running.stop().await;
-    fs::remove_dir_all(directory)?;
+    nodes.remove().await?;
     measured
 }
 
-/// Starts each node with its own cluster file, because a delay gives each node other addresses.
-pub(super) fn start(
-    cluster: &Cluster,
-    network: Option<&DelayedNetwork>,
-    directory: &Path,
-    log: &Path,
-) -> Result<Running> {
-    let mut running = Running::default();
-    for node in cluster.numbers() {
-        let file = node_file(directory, node);
-        match network {
-            Some(network) => delay::seen_by(node, cluster, network).write(&file)?,
-            None => cluster.write(&file)?,
-        }
-        running.add(node, false, directory, &file, Some(log))?;
-    }
-    Ok(running)
+/// The nodes of a cluster. Dropping it kills them.
+pub(super) struct LocalCluster {
+    pub(super) cluster: Cluster,
+    pub(super) running: Running,
+    directory: PathBuf,
+    log: PathBuf,
+    network: Option<DelayedNetwork>,
 }
 
-pub(super) fn node_file(directory: &Path, node: u16) -> PathBuf {
-    directory.join(format!("node-{node}.toml"))
+impl LocalCluster {
+    /// Creates a cluster like this one, and waits until it serves.
+    pub(super) async fn start(
+        arguments: &Arguments,
+        like: &Cluster,
+        delay: Option<Duration>,
+    ) -> Result<Self> {
+        let directory = arguments.directory.join("cluster");
+        fs::create_dir(&directory)?;
+        let file = directory.join("cluster.toml");
+        let mut nodes = Self {
+            network: delay.map(|it| delay::network(like, it)).transpose()?,
+            cluster: make(like, &directory, &file)?,
+            running: Running::default(),
+            directory,
+            log: arguments.log(),
+        };
+        nodes.cluster.load_client(&file, None)?;
+        nodes.start_all().await?;
+        Ok(nodes)
+    }
+
+    /// Starts or restarts all nodes, and waits until they serve.
+    pub(super) async fn start_all(&mut self) -> Result<()> {
+        for node in self.cluster.numbers() {
+            self.start_node(node)?;
+        }
+        let serves = tokio::select! {
+            serves = self.cluster.service().serves(&self.cluster, &[]) => serves,
+            ended = self.running.first_to_end() => return Err(ended),
+        };
+        ensure!(serves, "the cluster did not become ready in time");
+        Ok(())
+    }
+
+    /// Starts a new member.
+    pub(super) fn join(&mut self, node: u16) -> Result<()> {
+        let file = self.directory.join("cluster.toml");
+        (self.running).add(node, true, &self.directory, &file, Some(&self.log))
+    }
+
+    /// Starts or restarts a node. It has its own file, because a delay gives it other addresses.
+    pub(super) fn start_node(&mut self, node: u16) -> Result<()> {
+        let file = self.directory.join(format!("node-{node}.toml"));
+        match &self.network {
+            Some(network) => delay::seen_by(node, &self.cluster, network).write(&file)?,
+            None => self.cluster.write(&file)?,
+        }
+        self.running
+            .add(node, false, &self.directory, &file, Some(&self.log))
+    }
+
+    pub(super) async fn remove(self) -> Result<()> {
+        self.running.stop().await;
+        Ok(fs::remove_dir_all(self.directory)?)
+    }
 }

@@ -45,6 +45,7 @@ mod snapshots;
 mod summary;
 mod sweep;
 mod target;
+mod timeline;
 mod warnings;
 pub(crate) mod workload;
 mod zipf;
@@ -52,16 +53,28 @@ mod zipf;
 /// The number of lines of the nodes' log that are shown after a failure.
 const LOG_LINES_SHOWN: usize = 100;
 
+/// A combination of flags that cannot be measured.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+struct WrongFlags(String);
+
 /// Measures, and prints the results.
 pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
     limits::check(arguments).unwrap_or_else(refuse);
     arguments.check().unwrap_or_else(refuse);
+    match measure(arguments) {
+        Err(error) if error.is::<WrongFlags>() => refuse(error),
+        measured => measured.map(|()| Exit::Done),
+    }
+}
+
+fn measure(arguments: &Arguments) -> Result<()> {
     let runner = Runner::new().context("cannot handle SIGINT and SIGTERM")?;
     if let Some(file) = &arguments.config {
-        let target = Target::new(existing::cluster(arguments, file)?);
+        let target = Target::new(arguments, existing::cluster(arguments, file)?);
         publish::check_files(arguments)?;
-        rounds::run(arguments, &runner, &[target])?;
-        return Ok(Exit::Done);
+        let targets = Vec::from_iter(target.at_each_value_size(arguments));
+        return rounds::run(arguments, &runner, &targets);
     }
     let targets = Target::all_local(arguments).unwrap_or_else(refuse);
     let scratch = Scratch::create(&arguments.directory)?;
@@ -83,7 +96,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Exit> {
         .filter(is_fatal)
         .map(Interruption::raise)
         .transpose()?;
-    measured.map(|()| Exit::Done)
+    measured
 }
 
 /// Ends the program as the parser does for a wrong flag.
@@ -95,7 +108,7 @@ fn run_in_directory(arguments: &Arguments, runner: &Runner, targets: &[Target]) 
     publish::check_files(arguments)?;
     let cluster = &targets[0].cluster;
     match arguments {
-        Arguments { cut: true, .. } => partition::run(arguments, runner, cluster),
+        Arguments { cut: true, .. } => partition::run(arguments, runner, targets),
         Arguments { failover: true, .. } => failover::run(arguments, runner, targets),
         Arguments {
             snapshots: true, ..

@@ -10,10 +10,10 @@ use super::workload::{Bench, Workload};
 use crate::config::Cluster;
 use crate::output::note;
 
-/// The parameters that all measurements of a run share.
+/// The parameters that all measurements of a target share.
 pub(super) struct Plan<'a> {
     pub(super) arguments: &'a Arguments,
-    pub(super) workload: Workload,
+    pub(super) workload: &'a Workload,
     pub(super) recorder: Option<&'a Recording>,
     pub(super) runner: &'a Runner,
 }
@@ -25,7 +25,7 @@ impl Plan<'_> {
             cluster,
             processes,
             clients: 1,
-            workload: &self.workload,
+            workload: self.workload,
             prefix: "",
             recorder: self.recorder,
             is_preloaded: false,

@@ -4,10 +4,9 @@ use std::io::{self, Read, Write};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use quorate_command::load::Disk;
+use quorate_command::load::{Disk, Range};
 
 use super::Arguments;
-use super::rows::Range;
 
 /// How long the processors are measured before each round.
 const PROBE_TIME: Duration = Duration::from_millis(100);

@@ -4,8 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
-use comfy_table::{Cell, Table};
-use quorate_command::load::table;
+use comfy_table::Table;
 use quorate_command::user_file;
 use quorate_node::small_file::PUBLIC;
 use serde::Serialize;
@@ -16,7 +15,7 @@ use super::results::Results;
 use super::rows::Row;
 use super::runner::Runner;
 use super::summary::{self, KEYS, Section};
-use super::{Arguments, report, warnings};
+use super::{Arguments, WrongFlags, report, warnings};
 use crate::atomic_file::{self, replaceable, writable};
 use crate::output::table::{WIDTH, wrap};
 use crate::output::{Format, note, print_json, print_line, print_table};
@@ -51,14 +50,15 @@ pub(super) fn check_files(arguments: &Arguments) -> Result<()> {
             .as_ref()
             .is_some_and(|scratch| path.starts_with(scratch))
         {
-            bail!("{flag} names a file in --directory, which is removed afterwards");
+            let why = format!("{flag} names a file in --directory, which is removed afterwards");
+            bail!(WrongFlags(why));
         }
         let is_update = |other| (other, flag) == ("--baseline", "--save-baseline");
         if let Some((other, _)) = used
             .iter()
             .find(|(other, its)| *its == path && !is_update(*other))
         {
-            bail!("{other} and {flag} name the same file");
+            bail!(WrongFlags(format!("{other} and {flag} name the same file")));
         }
         used.push((flag, path));
     }
@@ -79,10 +79,8 @@ pub(super) fn print(arguments: &Arguments, results: &Results) -> Result<()> {
 
 /// Attempts every output even if an earlier one fails, because the results took long to measure.
 pub(super) fn all(arguments: &Arguments, runner: &Runner, results: &Results) -> Result<()> {
-    let in_place = |file: &Path, contents: &[u8]| user_file::write(file, contents, PUBLIC);
     let baseline = || Baseline::text_of(&results.setup, &results.rows);
     let report = || report::page(arguments, results);
-    let plot = || results.plot(arguments);
     let comparison = results.comparison.as_ref();
     let outcomes = [
         runner.blocking(|| print(arguments, results)),
@@ -92,11 +90,24 @@ pub(super) fn all(arguments: &Arguments, runner: &Runner, results: &Results) -> 
             baseline,
             atomic_file::write,
         ),
-        save(runner, &arguments.report, report, in_place),
-        save(runner, &arguments.plot, plot, in_place),
+        save(runner, &arguments.report, report, write_in_place),
+        save_plot(arguments, runner, || results.plot(arguments)),
         comparison.map_or(Ok(()), |it| it.check_shares_a_row(&results.rows)),
     ];
     outcomes.into_iter().collect()
+}
+
+/// Writes the file of `--plot`, if there is one.
+pub(super) fn save_plot(
+    arguments: &Arguments,
+    runner: &Runner,
+    svg: impl Fn() -> Result<String>,
+) -> Result<()> {
+    save(runner, &arguments.plot, svg, write_in_place)
+}
+
+fn write_in_place(file: &Path, contents: &[u8]) -> io::Result<()> {
+    user_file::write(file, contents, PUBLIC)
 }
 
 fn save(
@@ -144,40 +155,12 @@ fn print_rows(arguments: &Arguments, results: &Results) -> Result<()> {
 
 fn print_text(arguments: &Arguments, results: &Results) -> Result<()> {
     let sections = summary::sections(arguments, results);
-    match &results.setup.disk {
-        // Without ranges, there is room for the processor time and the 99.9th percentile.
-        Some(disk) if arguments.rounds() == 1 && !arguments.compares() => {
-            print_line(disk)?;
-            print_table(&detailed_table(results), KEYS.len())?;
-            print_notes(&summary::operations(arguments, &results.rows))?;
-        }
-        _ => print_section(&sections[0])?,
-    }
+    print_section(&sections[0])?;
     for section in &sections[1..] {
         print_line(format_args!("\n{}:", section.title))?;
         print_section(section)?;
     }
     Ok(())
-}
-
-/// The table of one round, with the longest wait behind the percentiles.
-fn detailed_table(results: &Results) -> Table {
-    let without = table(&results.titled());
-    let with = |row: &comfy_table::Row, cell: String| {
-        let mut cells = Vec::from_iter(row.cell_iter().map(Cell::content));
-        let percentiles_end = KEYS.len() + 4;
-        cells.insert(percentiles_end, cell);
-        cells
-    };
-    let mut table = Table::new();
-    table.set_header(with(
-        without.header().expect("it has one"),
-        "max ms".to_owned(),
-    ));
-    for (cells, row) in without.row_iter().zip(&results.rows) {
-        table.add_row(with(cells, summary::short(row.longest_milliseconds)));
-    }
-    table
 }
 
 fn print_section(section: &Section) -> Result<()> {
@@ -187,7 +170,7 @@ fn print_section(section: &Section) -> Result<()> {
     print_notes(&section.notes)
 }
 
-fn print_notes(notes: &[String]) -> Result<()> {
+pub(super) fn print_notes(notes: &[String]) -> Result<()> {
     if !notes.is_empty() {
         print_line("")?;
     }

@@ -1,9 +1,7 @@
 //! The replacement of members under load: how long it takes, and how long clients wait.
 
 use std::cell::Cell;
-use std::fs;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -18,11 +16,10 @@ use serde::Serialize;
 use tokio::time::{Instant, sleep};
 
 use super::Arguments;
+use super::local::LocalCluster;
 use super::runner::{Runner, show_finished};
 use super::snapshots::{key, write_keys};
 use super::workload::PATIENCE;
-use crate::cluster::creation::make;
-use crate::cluster::processes::Running;
 use crate::config::Cluster;
 use crate::output::{Format, note, print_json, print_table};
 
@@ -87,17 +84,10 @@ async fn measure_all(
     cluster: &Cluster,
     outcomes: &mut Vec<Outcome>,
 ) -> Result<()> {
-    let directory = arguments.directory.join("cluster");
-    fs::create_dir(&directory)?;
-    let file = directory.join("cluster.toml");
-    make(cluster, &directory, &file)?;
-    let running = Running::start(&directory, &file, cluster.numbers(), Some(&arguments.log()))?;
-    if !cluster.service().serves(cluster, &[]).await {
-        bail!("the cluster did not become ready in time");
-    }
+    let nodes = LocalCluster::start(arguments, cluster, None).await?;
     let connections = (0..arguments.connections).map(|_| Arc::new(cluster.key_client(PATIENCE)));
     let connections = Vec::from_iter(connections);
-    let value = Bytes::from(vec![b'x'; arguments.value_bytes]);
+    let value = Bytes::from(vec![b'x'; arguments.value_bytes_max()]);
     note(format_args!("writing {} keys", arguments.many_keys()));
     write_keys(&connections, arguments.many_keys(), &value).await?;
     let clients = arguments.clients.first().copied().unwrap_or(CLIENTS);
@@ -105,24 +95,19 @@ async fn measure_all(
     let mut sessions = try_join_all(sessions.map(Client::session)).await?;
     let mut bench = Bench {
         arguments,
-        directory: &directory,
-        file: &file,
         operator: cluster.key_client(PATIENCE),
-        running,
+        nodes,
     };
     for case in [Case::None, Case::DeadFollower, Case::Leader] {
         outcomes.push(bench.measure(case, &mut sessions, &value).await?);
     }
-    bench.running.stop().await;
-    Ok(())
+    bench.nodes.remove().await
 }
 
 struct Bench<'a> {
     arguments: &'a Arguments,
-    directory: &'a Path,
-    file: &'a Path,
     operator: Client,
-    running: Running,
+    nodes: LocalCluster,
 }
 
 impl Bench<'_> {
@@ -174,7 +159,7 @@ impl Bench<'_> {
                 let mut voters = overview.roster.membership.voters.iter();
                 let follower = voters.find(|voter| *voter != overview.leader);
                 let follower = follower.expect("there are at least three voters");
-                self.running.end(follower.0, true).await?;
+                self.nodes.running.end(follower.0, true).await?;
                 (follower, "dead follower")
             }
             Case::Leader => (overview.leader, "leader"),
@@ -182,8 +167,7 @@ impl Bench<'_> {
         let address = Some(SocketAddr::from((Ipv4Addr::LOCALHOST, free_ports(1))).into());
         let replace = self.operator.change(Change::Replace { node, address });
         let ProcessId(new) = replace.await?;
-        let log = self.arguments.log();
-        (self.running).add(new, true, self.directory, self.file, Some(&log))?;
+        self.nodes.join(new)?;
         let deadline = Instant::now() + REPLACED_WITHIN;
         while !self.operator.overview().await?.roster.is_removed(node) {
             if Instant::now() > deadline {

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 use html_escape::encode_text;
-use quorate_command::load::{Access, colour};
+use quorate_command::load::{Access, Range, Ranges, colour};
 
 use super::results::Results;
-use super::rows::{Range, Ranges, Row};
+use super::rows::Row;
 use super::setup::Facts;
 use super::summary::{self, Section, short};
 use super::sweep::Sweep;
@@ -22,6 +22,14 @@ pub(super) fn page(arguments: &Arguments, results: &Results) -> Result<String> {
     let mut machine = setup.machine.clone();
     machine.insert("Quorate".to_owned(), setup.program.clone());
     machine.extend((setup.sync_milliseconds).map(|it| ("sync time".to_owned(), short(it) + " ms")));
+    let mut workload = setup.workload.clone();
+    if results
+        .rows
+        .iter()
+        .all(|row| row.workload.value_bytes.is_none())
+    {
+        workload.remove("value size");
+    }
     let machine_title = match arguments.config {
         Some(_) => "Machine of the clients",
         None => "Machine",
@@ -40,7 +48,7 @@ pub(super) fn page(arguments: &Arguments, results: &Results) -> Result<String> {
         charts(results, |it| it.p99_milliseconds_range),
         plot_heading(arguments).to_owned(),
         results.plot(arguments)?,
-        facts("Workload", &setup.workload),
+        facts("Workload", &workload),
         facts(machine_title, &machine),
     ];
     Ok(format!(
@@ -69,6 +77,7 @@ fn plot_heading(arguments: &Arguments) -> &'static str {
     match arguments.sweep() {
         Some(Sweep::Nodes) => "<h2>Throughput and latency against the number of nodes</h2>",
         Some(Sweep::Delay) => "<h2>Throughput and latency against the delay</h2>",
+        Some(Sweep::ValueSize) => "<h2>Throughput and latency against the size of values</h2>",
         None => "<h2>Latency against throughput</h2><p>Each point is one number of clients.</p>",
     }
 }
@@ -102,9 +111,9 @@ fn facts(title: &str, facts: &Facts) -> String {
 /// A bar chart of one figure for each number of clients. Writes and reads have separate charts,
 /// because reads would dwarf the writes.
 fn charts(results: &Results, figure: fn(&Ranges) -> Range) -> String {
-    let group = |row: &Row| (Access::of(&row.median), row.median.clients);
+    let group = |row: &Row| (Access::of(&row.summary.median), row.summary.median.clients);
     let groups: BTreeSet<_> = results.rows.iter().map(group).collect();
-    let titled = results.titled();
+    let titled = Vec::from_iter(results.rows.iter().map(Row::titled));
     let chart = |(kind, clients)| {
         let rows = results
             .rows
@@ -112,10 +121,15 @@ fn charts(results: &Results, figure: fn(&Ranges) -> Range) -> String {
             .filter(|row| group(row) == (kind, clients));
         let scale = rows
             .clone()
-            .map(|row| figure(&row.ranges).max)
+            .map(|row| figure(&row.summary.ranges).max)
             .fold(f64::MIN_POSITIVE, f64::max);
         let bars = each(rows, |row| {
-            bar(row, figure(&row.ranges), scale, colour(&titled, row.title))
+            bar(
+                row,
+                figure(&row.summary.ranges),
+                scale,
+                colour(&titled, row.title),
+            )
         });
         let plural = if clients == 1 { "" } else { "s" };
         format!(
@@ -131,7 +145,10 @@ fn bar(row: &Row, range: Range, scale: f64, (red, green, blue): (u8, u8, u8)) ->
         "{}<div class=\"track\"><div class=\"bar\" \
          style=\"width:{median:.1}%;background:#{red:02X}{green:02X}{blue:02X}\"></div>\
          <div class=\"range\" style=\"left:{min:.1}%;width:{:.1}%\"></div></div>{}\n",
-        element("span", &format!("{} {}", row.label, row.median.work)),
+        element(
+            "span",
+            &format!("{} {}", row.label, row.summary.median.work)
+        ),
         max - min,
         element("b", &short(range.median)),
     )

@@ -1,7 +1,7 @@
 //! The results of a run.
 
 use anyhow::{Result, anyhow};
-use quorate_command::load::{Measured, plot_against, plot_to_string};
+use quorate_command::load::{Tick, plot_against, plot_to_string};
 
 use super::comparison::Comparison;
 use super::rows::Row;
@@ -15,26 +15,22 @@ pub(super) struct Results {
 }
 
 impl Results {
-    /// The medians, with each target's title as the name of the system.
-    pub(super) fn titled(&self) -> Vec<Measured> {
-        let titled = |row: &Row| Measured {
-            system: row.title.to_owned(),
-            ..row.median.clone()
-        };
-        self.rows.iter().map(titled).collect()
-    }
-
     /// An SVG of throughput and latency, against the setting that varies or else each other.
     pub(super) fn plot(&self, arguments: &Arguments) -> Result<String> {
         let disk = self.setup.disk.as_ref().map(|disk| format!("; {disk}"));
         let title = summary::values(arguments, &self.rows) + &disk.unwrap_or_default();
         let svg = match arguments.sweep() {
             Some(sweep) => {
-                let values = self.rows.iter().map(|it| sweep.value(it.nodes, it.delay));
-                let points = Vec::from_iter(values.zip(self.titled()));
-                plot_against(&points, sweep.caption(), &title)
+                let point = |row: &Row| {
+                    let value = row.swept_value?;
+                    let position = sweep.position(value);
+                    Some((row.titled(), Tick { value, position }))
+                };
+                let (measured, ticks): (Vec<_>, Vec<_>) =
+                    self.rows.iter().filter_map(point).unzip();
+                plot_against(&measured, &ticks, sweep.caption(), &title)
             }
-            None => plot_to_string(&self.titled(), &title),
+            None => plot_to_string(&Vec::from_iter(self.rows.iter().map(Row::titled)), &title),
         };
         svg.map_err(|error| anyhow!("{error}"))
     }

@@ -22,20 +22,18 @@ pub(super) fn run(arguments: &Arguments, runner: &Runner, targets: &[Target]) ->
     let baseline = arguments.baseline.as_deref().map(read).transpose()?;
     let create = |file| runner.writing(file, || Recording::create(file));
     let recorder = arguments.history.as_deref().map(create).transpose()?;
+    let (mut probes, mut samples) = (Probes::default(), vec![Vec::new(); targets.len()]);
     let plan = Plan {
         arguments,
-        workload: arguments.workload(),
+        workload: &targets[0].workload,
         recorder: recorder.as_ref(),
         runner,
     };
-    let (mut probes, mut samples) = (Probes::default(), vec![Vec::new(); targets.len()]);
     let measured = runner.block_on(measure(&plan, targets, &mut probes, &mut samples));
     // The history is useful even if the run has failed.
     let recorded = recorder.map_or(Ok(()), Recording::finish);
-    let workload = arguments.workload();
     let rows = targets.iter().zip(&samples);
-    let rows =
-        Vec::from_iter(rows.flat_map(|(target, rounds)| Row::all(&workload, target, rounds)));
+    let rows = Vec::from_iter(rows.flat_map(|(target, rounds)| Row::all(target, rounds)));
     let setup = Setup::new(arguments, &targets[0].cluster, &probes);
     let results = Results {
         comparison: baseline.map(|it| Comparison::new(arguments, it, &setup, rows.len())),
@@ -69,6 +67,10 @@ async fn measure(
             note(format_args!("round {round} of {count}"));
         }
         for (target, rounds) in targets.iter().zip(&mut *samples) {
+            let plan = &Plan {
+                workload: &target.workload,
+                ..*plan
+            };
             let mut finished = Vec::new();
             let measured = match plan.arguments.config {
                 Some(_) => existing::measure(plan, target, &mut finished).await,

@@ -89,7 +89,7 @@ fn workload(arguments: &Arguments, cluster: &Cluster) -> Facts {
         ("loop", rate.or(Some("closed".to_owned()))),
         (
             "value size",
-            Some(format!("{} bytes", workload.value_bytes)),
+            list(&arguments.value_bytes).map(|it| it + " bytes"),
         ),
         ("keys", workload.keys.map(|keys| keys.to_string())),
         ("keys written first", yes(preloads)),

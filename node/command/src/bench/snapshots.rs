@@ -1,6 +1,6 @@
 //! Snapshots of many keys under load: whether clients notice them, and what they cost.
 
-use std::fs;
+use std::mem;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,10 +15,9 @@ use serde::Serialize;
 use tokio::time::Instant;
 
 use super::Arguments;
+use super::local::LocalCluster;
 use super::runner::{Runner, show_finished};
 use super::workload::{Bench, PATIENCE};
-use crate::cluster::creation::make;
-use crate::cluster::processes::Running;
 use crate::config::Cluster;
 use crate::output::{Format, note, print_json, print_table};
 
@@ -112,29 +111,16 @@ async fn measure(
     cluster: &Cluster,
     takes_snapshots: bool,
 ) -> Result<Outcome> {
-    let directory = arguments.directory.join("cluster");
-    fs::create_dir(&directory)?;
-    let file = directory.join("cluster.toml");
-    make(cluster, &directory, &file)?;
-    let log = arguments.log();
-    let mut running = Running::start(&directory, &file, cluster.numbers(), Some(&log))?;
-    if !cluster.service().serves(cluster, &[]).await {
-        bail!("the cluster did not become ready in time");
-    }
-    let outcome = tokio::select! {
-        outcome = load(arguments, cluster, running.processes(), takes_snapshots) => outcome,
-        ended = running.first_to_end() => Err(ended),
+    let mut nodes = LocalCluster::start(arguments, cluster, None).await?;
+    let mut outcome = tokio::select! {
+        outcome = load(arguments, cluster, nodes.running.processes(), takes_snapshots) => outcome?,
+        ended = nodes.running.first_to_end() => return Err(ended),
     };
-    running.stop().await;
-    let mut outcome = outcome?;
+    mem::take(&mut nodes.running).stop().await;
     let begin = Instant::now();
-    let running = Running::start(&directory, &file, cluster.numbers(), Some(&log))?;
-    if !cluster.service().serves(cluster, &[]).await {
-        bail!("the restarted cluster did not become ready in time");
-    }
+    nodes.start_all().await?;
     outcome.restart_seconds = begin.elapsed().as_secs_f64();
-    running.stop().await;
-    fs::remove_dir_all(directory)?;
+    nodes.remove().await?;
     Ok(outcome)
 }
 
@@ -176,7 +162,7 @@ async fn load(
         is_preloaded: true,
     };
     let keys = arguments.many_keys();
-    let value = Bytes::from(vec![b'x'; arguments.value_bytes]);
+    let value = Bytes::from(vec![b'x'; arguments.value_bytes_max()]);
     let connections = bench.shared(|| Client::new(&cluster.name, cluster.nodes.clone(), PATIENCE));
     write_keys(&connections, keys, &value).await?;
 

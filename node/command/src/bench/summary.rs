@@ -7,7 +7,7 @@ use quorate_command::load::{Disk, count_cell};
 use super::Arguments;
 use super::comparison::{Comparison, CountChange, NOT_IN_BASELINE};
 use super::results::Results;
-use super::rows::{Row, VALUE_BYTES};
+use super::rows::Row;
 use crate::config::Protocol;
 
 /// The headings of the columns that identify a row.
@@ -68,7 +68,7 @@ pub(super) fn short(number: f64) -> String {
 
 /// The results, followed by the comparisons that the flags request.
 pub(super) fn sections(arguments: &Arguments, results: &Results) -> Vec<Section> {
-    let mut all = vec![figures(arguments, results)];
+    let mut all = vec![figures(arguments, results), costs(results)];
     if !arguments.delay_ms.is_empty() {
         all.push(delays(arguments, results));
     }
@@ -80,10 +80,13 @@ pub(super) fn sections(arguments: &Arguments, results: &Results) -> Vec<Section>
 }
 
 fn figures(arguments: &Arguments, results: &Results) -> Section {
-    let headings = ["ops/s", "spread", "p50", "p99", "max", "msgs", "syncs"];
+    let headings = ["ops/s", "spread", "p50", "p99", "p99.9", "max"];
     let cells = |row: &Row| {
-        let (median, range) = (&row.median, row.ranges.operations_per_second_range);
-        let range = (row.ranges.rounds > 1).then_some(range);
+        let (median, range) = (
+            &row.summary.median,
+            row.summary.ranges.operations_per_second_range,
+        );
+        let range = (row.summary.ranges.rounds > 1).then_some(range);
         vec![
             format!("{:.0}", median.operations_per_second),
             cell(range, |it| {
@@ -91,9 +94,8 @@ fn figures(arguments: &Arguments, results: &Results) -> Section {
             }),
             short(median.p50_milliseconds),
             short(median.p99_milliseconds),
-            short(row.longest_milliseconds),
-            cell(median.messages_per_operation, count_cell),
-            cell(median.syncs_per_operation, count_cell),
+            short(median.p999_milliseconds),
+            short(row.summary.longest_milliseconds),
         ]
     };
     let mut section = Section::new("Results", &headings, results, cells).without_empty_columns();
@@ -105,11 +107,31 @@ fn figures(arguments: &Arguments, results: &Results) -> Section {
     section
 }
 
+fn costs(results: &Results) -> Section {
+    let headings = ["node CPU", "client CPU", "messages", "syncs"];
+    let time = |it: f64| cell(it.is_finite().then_some(it), |it| short(it) + " µs");
+    let cells = |row: &Row| {
+        let median = &row.summary.median;
+        vec![
+            time(median.cpu_microseconds_per_operation),
+            time(median.client_cpu_microseconds_per_operation),
+            cell(median.messages_per_operation, count_cell),
+            cell(median.syncs_per_operation, count_cell),
+        ]
+    };
+    let section = Section::new("Cost of one operation", &headings, results, cells);
+    let mut section = section.without_empty_columns();
+    let note = "The figures of the nodes are summed over all nodes. On a shared machine, CPU time \
+                varies less than throughput.";
+    section.notes.push(note.to_owned());
+    section
+}
+
 fn method(arguments: &Arguments, rows: &[Row]) -> String {
     let time = arguments.seconds();
     let values = values(arguments, rows);
     // A run that has ended early has measured its first row most often, and its last least often.
-    let [most, fewest] = [0, rows.len() - 1].map(|index| rows[index].ranges.rounds);
+    let [most, fewest] = [0, rows.len() - 1].map(|index| rows[index].summary.ranges.rounds);
     let rounds = if most == fewest {
         most.to_string()
     } else {
@@ -138,21 +160,17 @@ fn method(arguments: &Arguments, rows: &[Row]) -> String {
             .map(|it| format!("Keys follow Zipf's distribution ({it}).")),
     );
     sentences.push("Latencies are in milliseconds, and max is the longest in any round.".into());
-    if rows
-        .iter()
-        .any(|row| row.median.messages_per_operation.is_some())
-    {
-        sentences
-            .push("Messages (msgs) and syncs are per operation, summed over all nodes.".into());
-    }
     sentences.join(" ")
 }
 
 /// Such as "256-byte values (none in 2PC)".
 pub(super) fn values(arguments: &Arguments, rows: &[Row]) -> String {
-    let lacks_values = |row: &&Row| row.ignores.contains(&VALUE_BYTES);
+    let lacks_values = |row: &&Row| row.workload.value_bytes.is_none();
     let without = BTreeSet::from_iter(rows.iter().filter(lacks_values).map(|row| row.title));
-    let values = format!("{}-byte values", arguments.value_bytes);
+    let values = match arguments.value_bytes[..] {
+        [size] => format!("{size}-byte values"),
+        _ => "values of several sizes".to_owned(),
+    };
     if without.is_empty() {
         values
     } else if rows.iter().all(|row| lacks_values(&row)) {
@@ -173,10 +191,10 @@ fn disk_limit(disk: &Disk) -> String {
 }
 
 /// A sentence for each operation in the rows, without repetitions.
-pub(super) fn operations(arguments: &Arguments, rows: &[Row]) -> Vec<String> {
+fn operations(arguments: &Arguments, rows: &[Row]) -> Vec<String> {
     let mut sentences = Vec::new();
     for row in rows {
-        for work in row.median.work.split('+') {
+        for work in row.summary.median.work.split('+') {
             let meaning = meaning(row, work, arguments.skew.is_some());
             let mut sentence = format!("{} {work}: {meaning}.", row.title);
             if !row.ignores.is_empty() {
@@ -220,7 +238,10 @@ pub(super) fn minimum_milliseconds(row: &Row) -> Option<f64> {
 fn delays(arguments: &Arguments, results: &Results) -> Section {
     let headings = ["message delays", "minimum ms", "p50 ms", "excess ms"];
     let cells = |row: &Row| {
-        let (minimum, p50) = (minimum_milliseconds(row), row.median.p50_milliseconds);
+        let (minimum, p50) = (
+            minimum_milliseconds(row),
+            row.summary.median.p50_milliseconds,
+        );
         vec![
             cell(row.message_delays, |delays| delays.to_string()),
             cell(minimum, short),

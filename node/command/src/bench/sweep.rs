@@ -7,15 +7,17 @@ use std::time::Duration;
 pub(super) enum Sweep {
     Nodes,
     Delay,
+    ValueSize,
 }
 
 impl Sweep {
-    /// The value of the setting in a cluster of this size and with this delay.
-    pub(super) fn value(self, nodes: usize, delay: Option<Duration>) -> f64 {
-        match self {
-            Self::Nodes => nodes as f64,
-            Self::Delay => milliseconds(delay.unwrap_or_default()),
-        }
+    /// The place of a value on a plot's axis. Sizes of values grow by factors.
+    pub(super) fn position(self, value: f64) -> i64 {
+        let place = match self {
+            Self::Nodes | Self::Delay => value,
+            Self::ValueSize => (value + 1.0).log2(),
+        };
+        (place * 1e3).round() as i64
     }
 
     /// A value with its unit, such as "5 nodes".
@@ -24,6 +26,7 @@ impl Sweep {
             Self::Nodes if value == 1.0 => "1 node".to_owned(),
             Self::Nodes => format!("{value} nodes"),
             Self::Delay => format!("{value} ms"),
+            Self::ValueSize => format!("{value} B"),
         }
     }
 
@@ -32,6 +35,7 @@ impl Sweep {
         match self {
             Self::Nodes => "nodes",
             Self::Delay => "one-way delay between nodes in ms",
+            Self::ValueSize => "size of a value in bytes",
         }
     }
 }

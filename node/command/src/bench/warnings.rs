@@ -39,7 +39,7 @@ pub(super) fn of_row(arguments: &Arguments, row: &Row) -> Vec<String> {
 }
 
 fn missed_rate(arguments: &Arguments, row: &Row) -> Option<String> {
-    let (rate, reached) = (arguments.rate?, row.median.operations_per_second);
+    let (rate, reached) = (arguments.rate?, row.summary.median.operations_per_second);
     (reached < KEPT_UP * f64::from(rate.get())).then(|| {
         format!(
             "reached only {reached:.0} of {rate} ops/s, so its latency may grow with --seconds. \
@@ -50,12 +50,15 @@ fn missed_rate(arguments: &Arguments, row: &Row) -> Option<String> {
 
 fn too_fast(row: &Row) -> Option<String> {
     let minimum = minimum_milliseconds(row)?;
-    (row.median.p50_milliseconds < minimum)
+    (row.summary.median.p50_milliseconds < minimum)
         .then(|| "was faster than its message delays allow.".to_owned())
 }
 
 fn stall(row: &Row) -> Option<String> {
-    let (longest, p50) = (row.longest_milliseconds, row.median.p50_milliseconds);
+    let (longest, p50) = (
+        row.summary.longest_milliseconds,
+        row.summary.median.p50_milliseconds,
+    );
     is_stall(longest, p50).then(|| {
         format!(
             "stalled: an operation waited {longest:.0} ms, and the median is {} ms. Percentiles \
@@ -68,8 +71,11 @@ fn stall(row: &Row) -> Option<String> {
 /// An open loop fixes the throughput, so its rounds are compared by their median latency.
 fn disagreement(arguments: &Arguments, row: &Row) -> Option<String> {
     let (range, unit) = match arguments.rate {
-        Some(_) => (row.ranges.p50_milliseconds_range, "ms at the median"),
-        None => (row.ranges.operations_per_second_range, "ops/s"),
+        Some(_) => (
+            row.summary.ranges.p50_milliseconds_range,
+            "ms at the median",
+        ),
+        None => (row.summary.ranges.operations_per_second_range, "ops/s"),
     };
     disagree(range.min, range.max).then(|| {
         format!(

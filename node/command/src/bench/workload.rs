@@ -13,7 +13,7 @@ use quorate_command::load::{Load, Pacing, Sample};
 
 use super::recording::Recording;
 use super::zipf;
-use crate::config::Cluster;
+use crate::config::{Cluster, Protocol};
 use crate::output::note;
 
 /// How long a request may take.
@@ -36,7 +36,7 @@ pub(crate) struct Workload {
     pub(crate) time: Duration,
     pub(crate) pacing: Pacing,
     pub(crate) value_bytes: usize,
-    /// The number of objects. Each service has its own default.
+    /// The number of objects. [`Workload::keys_of`] has the defaults.
     pub(crate) keys: Option<u64>,
     /// The exponent of Zipf's distribution over the objects. `None` is the uniform distribution.
     pub(crate) skew: Option<f64>,
@@ -47,6 +47,12 @@ pub(crate) struct Workload {
 }
 
 impl Workload {
+    /// The number of keys, of registers that are written in advance, or of shared accounts.
+    pub(crate) fn keys_of(&self, protocol: Protocol) -> u64 {
+        let default = if protocol.has_keys() { 10_000 } else { 1000 };
+        self.keys.unwrap_or(default)
+    }
+
     /// Draws the number of one of `keys` objects.
     pub(crate) fn choose(&self, keys: u64) -> u64 {
         match self.skew {
@@ -67,11 +73,16 @@ impl Workload {
 
     /// The number of the `keys` objects that are written in advance. Only those are read.
     fn preloaded(&self, keys: u64) -> u64 {
-        let fitting = PRELOADED_BYTES / self.object_bytes();
-        match self.reads_all() {
-            true => keys,
-            false => keys.min(fitting.max(1) as u64),
+        if self.reads_all() {
+            keys
+        } else {
+            keys.min(self.preloadable())
         }
+    }
+
+    /// The number of objects that are written quickly.
+    pub(super) fn preloadable(&self) -> u64 {
+        (PRELOADED_BYTES / self.object_bytes()).max(1) as u64
     }
 }
 
@@ -115,6 +126,8 @@ impl Bench<'_> {
         read: (&str, impl AsyncFn(&mut C) -> Result<()>),
     ) -> Result<Vec<Sample>> {
         let mixes = match self.workload.read_percent {
+            Some(0) => vec![(write.0.to_owned(), 0)],
+            Some(100) => vec![(read.0.to_owned(), 100)],
             Some(percent) => vec![(format!("{}+{}", write.0, read.0), percent)],
             None => vec![(write.0.to_owned(), 0), (read.0.to_owned(), 100)],
         };

@@ -164,17 +164,6 @@ impl Running {
         Ok(())
     }
 
-    /// Restarts a node that has ended.
-    pub(crate) fn start_again(
-        &mut self,
-        node: u16,
-        directory: &Path,
-        file: &Path,
-        log: Option<&Path>,
-    ) -> Result<()> {
-        self.add(node, self.nodes[&node].joins, directory, file, log)
-    }
-
     /// Ends their input, which tells them to stop, and waits until they have.
     pub(crate) async fn stop(self) {
         join_all(self.nodes.into_values().map(Process::stop)).await;

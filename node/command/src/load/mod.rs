@@ -8,88 +8,22 @@ use std::time::Duration;
 
 use comfy_table::{CellAlignment, Table};
 use futures_util::future::BoxFuture;
+use quorate_node::load::Schedule;
+pub use quorate_node::load::{Measured, Pacing, Range, Ranges, Sample, Summary};
 use quorate_node::transport::Address;
-use serde::{Deserialize, Serialize};
 
 mod counted;
 mod machine;
-mod pacing;
 mod plot;
 
 pub use counted::{Counted, metric};
 use machine::cpu_time;
 pub use machine::{Disk, free_ports, has_proc, memory};
-pub use pacing::Pacing;
-#[doc(hidden)]
-pub use plot::plot_against;
 pub use plot::{Access, colour, plot, plot_to_string};
+#[doc(hidden)]
+pub use plot::{Tick, plot_against};
 
 use counted::Readings;
-use pacing::Schedule;
-
-/// The result of a measurement.
-#[derive(Clone, Debug, Deserialize, Serialize)]
-pub struct Measured {
-    /// The system's name.
-    pub system: String,
-    /// The clients' work, in words.
-    pub work: String,
-    /// The number of clients.
-    pub clients: usize,
-    /// The operations of all clients together in a second.
-    pub operations_per_second: f64,
-    /// The latency that half of the operations did not exceed.
-    pub p50_milliseconds: f64,
-    /// The latency that 99 of 100 operations did not exceed.
-    pub p99_milliseconds: f64,
-    /// The latency that 999 of 1000 operations did not exceed.
-    pub p999_milliseconds: f64,
-    /// The processor time of all processes of the cluster. NaN without [`has_proc`].
-    pub cpu_microseconds_per_operation: f64,
-    /// The processor time of the clients. NaN without [`has_proc`].
-    pub client_cpu_microseconds_per_operation: f64,
-    /// How often the nodes synced their disks; `None` if that was not counted.
-    #[serde(default)]
-    pub syncs_per_operation: Option<f64>,
-    /// How many messages the nodes sent each other; `None` if that was not counted.
-    #[serde(default)]
-    pub messages_per_operation: Option<f64>,
-}
-
-/// A [`Measured`], with what its averages and percentiles can hide.
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct Sample {
-    /// The figures.
-    pub measured: Measured,
-    /// The latency of the slowest operation.
-    pub longest_milliseconds: f64,
-    /// The attempts that overloaded nodes refused, and that the clients repeated. Zero if they were
-    /// not counted.
-    pub refusals: f64,
-    /// The reason why syncs and messages are left out, although the load has [`Load::metrics`].
-    pub uncounted: Option<String>,
-}
-
-impl Sample {
-    /// A sample without refusals or gaps in its counters.
-    pub fn new(measured: Measured, longest_milliseconds: f64) -> Self {
-        Self {
-            measured,
-            longest_milliseconds,
-            refusals: 0.0,
-            uncounted: None,
-        }
-    }
-
-    /// Leaves out the counts, because they do not cover every node for the whole measurement.
-    pub fn omit_counts(&mut self, reason: String) {
-        self.measured.syncs_per_operation = None;
-        self.measured.messages_per_operation = None;
-        self.refusals = 0.0;
-        self.uncounted = Some(reason);
-    }
-}
 
 /// Whether the longest wait shows a stall: it is at least 100 ms, and ten times the median. A closed
 /// loop starts no operations during a stall, so its percentiles hardly change.
@@ -133,10 +67,10 @@ impl Load<'_> {
         E: From<std::io::Error>,
     {
         let warm_up = Schedule::new(pacing, self.time.min(pacing.warm_up));
-        warm_up.run(clients, &operation).await?;
+        warm_up.run(clients, &operation, &Err).await?;
         let before = self.usage().await?;
         let schedule = Schedule::new(pacing, self.time);
-        schedule.run(clients, &operation).await?;
+        schedule.run(clients, &operation, &Err).await?;
         Ok(self.summarise(clients.len(), schedule, before).await?)
     }
 
@@ -156,37 +90,26 @@ impl Load<'_> {
         schedule: Schedule,
         before: Usage<'a>,
     ) -> BoxFuture<'a, io::Result<Sample>> {
-        let (latencies, elapsed) = schedule.finish();
+        let count = schedule.operations() as f64;
+        let mut sample = schedule.sample(self.system, self.work, clients);
         Box::pin(async move {
             let after = self.usage().await?;
-            let count = latencies.len() as f64;
-            let milliseconds = |quantile| latencies.value_at_quantile(quantile) as f64 / 1e3;
             let microseconds = |seconds: f64| seconds.clamp(0.0, f64::MAX) * 1e6 / count;
-            let counts = after.readings.since(&before.readings);
-            let counted = counts.as_ref().ok().filter(|_| !self.metrics.is_empty());
-            let measured = Measured {
-                system: self.system.to_owned(),
-                work: self.work.to_owned(),
-                clients,
-                operations_per_second: count / elapsed.as_secs_f64(),
-                p50_milliseconds: milliseconds(0.5),
-                p99_milliseconds: milliseconds(0.99),
-                p999_milliseconds: milliseconds(0.999),
-                cpu_microseconds_per_operation: microseconds(
-                    after.node_seconds - before.node_seconds,
-                ),
-                client_cpu_microseconds_per_operation: microseconds(
-                    after.own_seconds - before.own_seconds,
-                ),
-                syncs_per_operation: counted.map(|(it, _)| it.syncs / count),
-                messages_per_operation: counted.map(|(it, _)| it.messages / count),
-            };
-            Ok(Sample {
-                measured,
-                longest_milliseconds: milliseconds(1.0),
-                refusals: counted.map_or(0.0, |(_, refusals)| *refusals),
-                uncounted: counts.err(),
-            })
+            let measured = &mut sample.measured;
+            measured.cpu_microseconds_per_operation =
+                microseconds(after.node_seconds - before.node_seconds);
+            measured.client_cpu_microseconds_per_operation =
+                microseconds(after.own_seconds - before.own_seconds);
+            match after.readings.since(&before.readings) {
+                Ok(_) if self.metrics.is_empty() => {}
+                Ok((counted, refusals)) => {
+                    measured.syncs_per_operation = Some(counted.syncs / count);
+                    measured.messages_per_operation = Some(counted.messages / count);
+                    sample.refusals = refusals;
+                }
+                Err(reason) => sample.uncounted = Some(reason),
+            }
+            Ok(sample)
         })
     }
 }

@@ -8,20 +8,21 @@ use plotters::coord::Shift;
 use plotters::coord::combinators::{BindKeyPoints, LogCoord, WithKeyPoints};
 use plotters::prelude::{
     ChartBuilder, Circle, DashedLineSeries, DrawingArea, IntoDrawingArea, IntoLogRange, LineSeries,
-    SVGBackend, Text,
+    PathElement, SVGBackend, Text,
 };
 use plotters::style::{Color, IntoFont, RGBColor, ShapeStyle, WHITE};
 use quorate_node::small_file::PUBLIC;
 
-use super::Measured;
+use super::{Measured, Range, Summary};
 use crate::user_file;
 
 mod against;
 
-pub use against::plot_against;
+pub use against::{Tick, plot_against};
 
 /// The width of the picture, and the height of its panels, in pixels.
-const SIZE: (u32, u32) = (960, 520);
+const WIDTH: u32 = 960;
+const PANEL_HEIGHT: u32 = 520;
 /// The height of a line of the legend, in pixels.
 const LEGEND_LINE: u32 = 22;
 /// Each has a contrast of at least 3:1 on white.
@@ -67,20 +68,20 @@ impl Access {
 }
 
 /// The red, green and blue with which [`plot`] draws one of the measured systems.
-pub fn colour(measured: &[Measured], system: &str) -> (u8, u8, u8) {
-    let systems = measured.iter().map(|point| &point.system);
+pub fn colour(measured: &[Summary], system: &str) -> (u8, u8, u8) {
+    let systems = measured.iter().map(|point| &point.median.system);
     let earlier: BTreeSet<_> = systems.take_while(|other| *other != system).collect();
     COLOURS[earlier.len() % COLOURS.len()]
 }
 
 /// Draws what was measured into an SVG file, with a panel for each kind of [`Access`]. Each system
 /// and work has a solid line for the median, and a dashed one for the 99th percentile. Each point
-/// is one number of clients.
+/// is one number of clients, and its bars show the range of the rounds.
 ///
 /// # Errors
 ///
 /// If the file cannot be written, or nothing was measured.
-pub fn plot(measured: &[Measured], title: &str, file: &Path) -> Result<(), Box<dyn Error>> {
+pub fn plot(measured: &[Summary], title: &str, file: &Path) -> Result<(), Box<dyn Error>> {
     let svg = plot_to_string(measured, title)?;
     Ok(user_file::write(file, svg.as_bytes(), PUBLIC)?)
 }
@@ -90,34 +91,58 @@ pub fn plot(measured: &[Measured], title: &str, file: &Path) -> Result<(), Box<d
 /// # Errors
 ///
 /// If nothing was measured.
-pub fn plot_to_string(measured: &[Measured], title: &str) -> Result<String, Box<dyn Error>> {
-    let kinds = BTreeSet::from_iter(measured.iter().map(Access::of));
-    let panels = Vec::from_iter(kinds.into_iter().map(|kind| (kind, lines(measured, kind))));
-    let most_lines = panels.iter().map(|(_, lines)| lines.len()).max();
-    let legend = LEGEND_LINE * (most_lines.ok_or(NOTHING)? as u32 + 1);
-    let mut svg = String::new();
-    {
-        let area = SVGBackend::with_string(&mut svg, (SIZE.0, SIZE.1 + legend)).into_drawing_area();
-        area.fill(&WHITE)?;
-        let areas = (area.titled(title, ("sans-serif", 20))?).split_evenly((1, panels.len()));
-        for (area, (kind, lines)) in areas.iter().zip(&panels) {
-            let (chart, below) = area.split_vertically(area.dim_in_pixel().1 - legend);
-            draw_panel(&chart, *kind, lines)?;
-            draw_legend(&below, lines)?;
-        }
-        area.present()?;
-    }
-    Ok(svg)
+pub fn plot_to_string(measured: &[Summary], title: &str) -> Result<String, Box<dyn Error>> {
+    let name = |it: &Measured| format!("{}, {}", it.system, it.work);
+    draw(measured, title, PANEL_HEIGHT, name, &draw_panel)
 }
 
 const NOTHING: &str = "nothing was measured";
 
-/// The points of one system and work.
+/// The measurements that have one name in the legend.
 struct Line<'a> {
-    points: Vec<&'a Measured>,
+    name: String,
+    points: Vec<&'a Summary>,
+    /// The index of each point among all measurements.
+    indexes: Vec<usize>,
     colour: RGBColor,
     /// The number of earlier lines of the same system in the panel.
     variant: u32,
+}
+
+/// Draws a panel for each kind of [`Access`]. Its legend is below it, where it covers no data.
+fn draw(
+    measured: &[Summary],
+    title: &str,
+    height: u32,
+    name: fn(&Measured) -> String,
+    draw_panel: &dyn Fn(&Area<'_>, &[Line<'_>]) -> Drawn,
+) -> Result<String, Box<dyn Error>> {
+    let kinds = BTreeSet::from_iter(measured.iter().map(|it| Access::of(&it.median)));
+    let panels = Vec::from_iter(kinds.iter().map(|kind| lines(measured, *kind, name)));
+    let legend = LEGEND_LINE * (panels.iter().map(Vec::len).max().ok_or(NOTHING)? as u32 + 2);
+    let text = |text, x, y| Text::new(text, (x, y), ("sans-serif", 16).into_font());
+    let mut svg = String::new();
+    {
+        let area = SVGBackend::with_string(&mut svg, (WIDTH, height + legend)).into_drawing_area();
+        area.fill(&WHITE)?;
+        let areas = (area.titled(title, ("sans-serif", 20))?).split_evenly((1, panels.len()));
+        for ((area, kind), lines) in areas.iter().zip(&kinds).zip(&panels) {
+            let area = area.titled(&format!("{kind:?}"), ("sans-serif", 18))?;
+            let (panel, below) = area.split_vertically(area.dim_in_pixel().1 - legend);
+            draw_panel(&panel, lines)?;
+            for (line, y) in lines.iter().zip((10..).step_by(LEGEND_LINE as usize)) {
+                below.draw(&marker((88, y), line.colour, line.variant))?;
+                below.draw(&text(line.name.clone(), 104, y - 6))?;
+            }
+        }
+        let footnote = match measured[0].ranges.rounds {
+            1 => "Each point is from one round.".to_owned(),
+            count => format!("Each point is the median of {count} rounds. Bars show their range."),
+        };
+        area.draw(&text(footnote, 80, (height + legend - LEGEND_LINE) as i32))?;
+        area.present()?;
+    }
+    Ok(svg)
 }
 
 /// A system's first line has dots. Its further variants have rings of growing size.
@@ -129,27 +154,44 @@ fn marker<P>(at: P, colour: RGBColor, variant: u32) -> Circle<P, u32> {
     Circle::new(at, 4 + 2 * variant, style)
 }
 
-fn lines(measured: &[Measured], kind: Access) -> Vec<Line<'_>> {
+/// An error bar. `place` gives the point for each of its two ends.
+fn bar<P>(range: Range, colour: RGBColor, place: impl Fn(f64) -> P) -> PathElement<P> {
+    PathElement::new(
+        [range.min, range.max].map(place),
+        colour.mix(0.45).stroke_width(5),
+    )
+}
+
+fn lines(measured: &[Summary], kind: Access, name: fn(&Measured) -> String) -> Vec<Line<'_>> {
     let mut lines: Vec<Line<'_>> = Vec::new();
-    for point in measured.iter().filter(|point| Access::of(point) == kind) {
-        let of_system = |line: &Line<'_>| line.points[0].system == point.system;
-        let variant = lines.iter().filter(|line| of_system(line)).count() as u32;
-        let (red, green, blue) = colour(measured, &point.system);
-        match (lines.iter_mut()).find(|line| of_system(line) && line.points[0].work == point.work) {
-            Some(line) => line.points.push(point),
-            None => lines.push(Line {
-                points: vec![point],
-                colour: RGBColor(red, green, blue),
-                variant,
-            }),
+    for (index, point) in measured.iter().enumerate() {
+        if Access::of(&point.median) != kind {
+            continue;
         }
+        let name = name(&point.median);
+        if let Some(line) = lines.iter_mut().find(|line| line.name == name) {
+            line.points.push(point);
+            line.indexes.push(index);
+            continue;
+        }
+        let system = &point.median.system;
+        let (red, green, blue) = colour(measured, system);
+        let is_earlier = |line: &&Line<'_>| line.points[0].median.system == *system;
+        lines.push(Line {
+            name,
+            points: vec![point],
+            indexes: vec![index],
+            colour: RGBColor(red, green, blue),
+            variant: lines.iter().filter(is_earlier).count() as u32,
+        });
     }
     lines
 }
 
-/// A logarithmic axis around these values, with labels at round numbers that do not overlap.
-fn axis(values: Vec<f64>) -> Result<WithKeyPoints<LogCoord<f64>>, &'static str> {
-    let values = || values.iter().copied().filter(|value| *value > 0.0);
+/// A logarithmic axis around these ranges, with labels at round numbers that do not overlap.
+fn axis(ranges: Vec<Range>) -> Result<WithKeyPoints<LogCoord<f64>>, &'static str> {
+    let ends = ranges.iter().flat_map(|it| [it.min, it.max]);
+    let values = || ends.clone().filter(|it| *it > 0.0);
     let least = values().reduce(f64::min).ok_or(NOTHING)?;
     let most = values().fold(least, f64::max);
     // A whole decade has three labels.
@@ -180,12 +222,12 @@ fn label(tick: &f64) -> String {
     }
 }
 
-fn draw_panel(area: &Area<'_>, kind: Access, lines: &[Line<'_>]) -> Drawn {
-    let points = || lines.iter().flat_map(|line| &line.points);
-    let throughput = axis(points().map(|it| it.operations_per_second).collect())?;
-    let latencies = points().flat_map(|it| [it.p50_milliseconds, it.p99_milliseconds]);
+fn draw_panel(area: &Area<'_>, lines: &[Line<'_>]) -> Drawn {
+    let points = lines.iter().flat_map(|line| &line.points);
+    let ranges = || points.clone().map(|it| it.ranges);
+    let throughput = axis(ranges().map(|it| it.operations_per_second_range).collect())?;
+    let latencies = ranges().flat_map(|it| [it.p50_milliseconds_range, it.p99_milliseconds_range]);
     let mut chart = ChartBuilder::on(area)
-        .caption(format!("{kind:?}"), ("sans-serif", 18))
         .margin(16)
         .x_label_area_size(48)
         .y_label_area_size(64)
@@ -199,8 +241,18 @@ fn draw_panel(area: &Area<'_>, kind: Access, lines: &[Line<'_>]) -> Drawn {
         .y_desc("latency in ms: median (solid), 99th percentile (dashed)")
         .draw()?;
     for line in lines {
+        for Summary { median, ranges, .. } in &line.points {
+            let horizontal = |x| (x, median.p50_milliseconds);
+            let vertical = |y| (median.operations_per_second, y);
+            chart.draw_series([
+                bar(ranges.operations_per_second_range, line.colour, horizontal),
+                bar(ranges.p50_milliseconds_range, line.colour, vertical),
+                bar(ranges.p99_milliseconds_range, line.colour, vertical),
+            ])?;
+        }
         let figure = |latency: fn(&Measured) -> f64| {
-            Vec::from_iter((line.points.iter()).map(|it| (it.operations_per_second, latency(it))))
+            let medians = line.points.iter().map(|it| &it.median);
+            Vec::from_iter(medians.map(|it| (it.operations_per_second, latency(it))))
         };
         let (median, tail) = (
             figure(|it| it.p50_milliseconds),
@@ -219,17 +271,6 @@ fn draw_panel(area: &Area<'_>, kind: Access, lines: &[Line<'_>]) -> Drawn {
                 .map(|point| marker(point, line.colour, line.variant)),
         )?;
         chart.draw_series((tail.into_iter()).map(|it| Circle::new(it, 2, line.colour.filled())))?;
-    }
-    Ok(())
-}
-
-/// The legend has an area of its own, so that it covers no data.
-fn draw_legend(area: &Area<'_>, lines: &[Line<'_>]) -> Drawn {
-    for (line, y) in lines.iter().zip((10..).step_by(LEGEND_LINE as usize)) {
-        let Measured { system, work, .. } = line.points[0];
-        let font = ("sans-serif", 16).into_font();
-        area.draw(&marker((88, y), line.colour, line.variant))?;
-        area.draw(&Text::new(format!("{system}, {work}"), (104, y - 6), font))?;
     }
     Ok(())
 }

@@ -29,9 +29,6 @@ use crate::runtime::single_threaded;
 use crate::serve::host::Host;
 use crate::services;
 
-/// The default number of keys under load.
-const KEYS: u64 = 10_000;
-
 /// The service.
 pub(crate) enum Keys {
     OnRaft,
@@ -385,7 +382,7 @@ pub(crate) fn ask(
 /// Measures puts and gets.
 async fn load(bench: &Bench<'_>) -> Result<Vec<Sample>> {
     let (workload, values) = (bench.workload, bench.values());
-    let keys = workload.keys.unwrap_or(KEYS);
+    let keys = workload.keys_of(bench.cluster.protocol);
     let readable = bench.readable(keys);
     let name = |number: u64| format!("{}key-{number:08}", bench.prefix);
     let put_at = async |client: &mut LoadClient<Session>, number| {

@@ -346,8 +346,6 @@ fn ask(
     runtime.block_on(what(client(&cluster, arguments.timeout)))
 }
 
-/// The default number of purses that the clients of a skewed load share.
-const SHARED_PURSES: u64 = 1000;
 /// More money than a load can move.
 const FUNDS: i64 = 1 << 40;
 
@@ -389,7 +387,7 @@ fn owners() -> impl Fn(u64) -> String {
 /// Measures transfers and reads of purses that all clients share.
 async fn load_shared(bench: &Bench<'_>) -> Result<Vec<Sample>> {
     let connect = |bench: &Bench<'_>| bench.shared(|| client(bench.cluster, PATIENCE));
-    let (keys, owner) = (bench.workload.keys.unwrap_or(SHARED_PURSES), owners());
+    let (keys, owner) = (bench.workload.keys_of(bench.cluster.protocol), owners());
     let purse = |client: &Arc<Client>, number| Purse::new((owner(number), Arc::clone(client)));
     let deposit = async |client: &mut Arc<Client>, number| {
         Ok(purse(client, number).transfer(FUNDS, FUNDS).await?)

@@ -460,8 +460,6 @@ fn status<K: Kind>(cluster: &Cluster, arguments: &ClientArguments) -> Result<Exi
     Ok(Exit::done_if(are_well, failure))
 }
 
-/// The default number of objects under load.
-const OBJECTS: u64 = 1000;
 /// The 16 elements that are added to each set.
 const ELEMENTS: RangeInclusive<u8> = b'a'..=b'p';
 
@@ -488,7 +486,7 @@ async fn measure<K: Kind>(
     read: impl AsyncFn(&LoadClient<Arc<Client<K>>>, u64) -> Result<()>,
     is_written: fn(&K::Value) -> bool,
 ) -> Result<Vec<Sample>> {
-    let keys = bench.workload.keys.unwrap_or(OBJECTS);
+    let keys = bench.workload.keys_of(bench.cluster.protocol);
     let readable = bench.readable(keys);
     if !bench.is_preloaded {
         let write_at = async |client: &mut _, number| write(client, number).await;

@@ -86,10 +86,10 @@ impl Service for Registers {
     fn client(
         &self,
         cluster: &Cluster,
-        _: ProcessId,
+        node: ProcessId,
         patience: Duration,
     ) -> Option<Box<dyn services::Client>> {
-        Some(Box::new(client(cluster, patience)))
+        Some(Box::new(client(cluster, patience).starting_at(node)))
     }
 
     fn is_write_once(&self) -> bool {
@@ -184,9 +184,6 @@ fn ask(
     runtime.block_on(what(client(&cluster, arguments.timeout)))
 }
 
-/// The default number of registers that are written before a mixed load.
-const PRELOADED: u64 = 1000;
-
 /// Measures writes of new registers, and reads of the earlier ones.
 async fn load(bench: &Bench<'_>) -> Result<Vec<Sample>> {
     let (workload, values) = (bench.workload, bench.values());
@@ -220,7 +217,7 @@ async fn load(bench: &Bench<'_>) -> Result<Vec<Sample>> {
     };
     // Without a mix, the measured writes come before the reads.
     if workload.read_percent.is_some() {
-        let keys = workload.keys.unwrap_or(PRELOADED);
+        let keys = workload.keys_of(bench.cluster.protocol);
         let write_next = async |client: &mut LoadClient<Arc<Client>>, _| write(client).await;
         for_each_key(&mut connect(&bench.bulk(keys)), keys, write_next).await?;
     }

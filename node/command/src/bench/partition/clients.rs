@@ -11,20 +11,17 @@ use quorate::consistency::{
 use quorate::protocol::ProcessId;
 use quorate_command::namespaces::Side;
 use quorate_node::transport::CallError;
-use serde::Serialize;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::network::nodes_of;
+use crate::bench::timeline::{Ending, Now, PATIENCE, Phase, Timeline};
 use crate::config::Cluster;
 use crate::services::Client;
 
-/// The time after which a client gives up a request.
-const PATIENCE: Duration = Duration::from_millis(500);
-/// The time from one operation of a client to its next one, if it is answered in time: so the rates of all kinds can be compared.
-const PACE: Duration = Duration::from_millis(10);
-/// Operations are counted for each of these times.
-pub(super) const SLOT: Duration = Duration::from_millis(100);
+/// The rate of each client, if it is answered in time. It is fixed, so that all kinds can be compared.
+pub(super) const PER_SECOND: u64 = 100;
+const PACE: Duration = Duration::from_millis(1000 / PER_SECOND);
 /// How many objects a client writes, unless each can be written only once.
 const OBJECTS: u64 = 100;
 /// Witnesses work at the same moments, so often in each phase: then they see most of what is not consistent.
@@ -33,31 +30,6 @@ const MEETINGS: u32 = 4;
 const WITNESSED: u32 = 6;
 /// How many objects both sides write while the network is cut.
 const CONTESTED: u64 = 10;
-
-/// A part of the experiment.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(super) enum Phase {
-    /// The nodes are started.
-    Start,
-    /// The network is whole.
-    Whole,
-    /// The network is cut.
-    Cut,
-    /// The network is whole again.
-    Healed,
-    /// Clients stop.
-    End,
-}
-
-/// The present phase.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Now {
-    pub(super) phase: Phase,
-    /// The moment at which clients began.
-    pub(super) begin: Instant,
-    /// The moment at which this phase began.
-    pub(super) since: Instant,
-}
 
 /// The value of a register: `None` before the first write.
 type Value = Option<u64>;
@@ -78,52 +50,6 @@ pub(super) struct Agreement {
     shown: [Option<Vec<Value>>; 2],
     /// The time from the heal until then.
     pub(super) after: Option<Duration>,
-}
-
-/// Operations, by their end.
-#[derive(Clone, Copy, Debug, Default, Serialize)]
-pub(super) struct Counts {
-    /// Writes that were answered.
-    pub(super) writes: u32,
-    /// Reads that were answered.
-    pub(super) reads: u32,
-    /// Reads and writes that failed, or were not answered in time.
-    pub(super) errors: u32,
-}
-
-impl Counts {
-    fn writes(&mut self) -> &mut u32 {
-        &mut self.writes
-    }
-
-    fn reads(&mut self) -> &mut u32 {
-        &mut self.reads
-    }
-
-    fn errors(&mut self) -> &mut u32 {
-        &mut self.errors
-    }
-}
-
-/// The operations of a side.
-#[derive(Clone, Debug, Default, Serialize)]
-pub(super) struct Counted {
-    /// The operations that began and ended while the network was cut.
-    pub(super) while_cut: Counts,
-    /// The operations that ended in each tenth of a second, from the first one on.
-    pub(super) slots: Vec<Counts>,
-}
-
-impl Counted {
-    fn count(&mut self, slot: usize, was_cut: bool, which: fn(&mut Counts) -> &mut u32) {
-        if self.slots.len() <= slot {
-            self.slots.resize(slot + 1, Counts::default());
-        }
-        *which(&mut self.slots[slot]) += 1;
-        if was_cut {
-            *which(&mut self.while_cut) += 1;
-        }
-    }
 }
 
 /// Locks what nobody leaves in disorder.
@@ -160,8 +86,8 @@ impl Clients<'_> {
     }
 
     /// Has them work until the experiment ends.
-    pub(super) async fn work(&self) -> Counted {
-        let counted = RefCell::new(Counted::default());
+    pub(super) async fn work(&self) -> Timeline {
+        let counted = RefCell::new(Timeline::default());
         let nodes = nodes_of(self.side, self.cluster.nodes.len() as u16);
         let load = (0..self.number).zip(nodes.clone().cycle());
         let load = load.map(|(number, node)| self.load(number, node, &counted));
@@ -169,7 +95,7 @@ impl Clients<'_> {
         let witnesses = nodes.clone().filter(|_| has_history);
         let witnesses = witnesses.map(|node| self.witness(node));
         let all = async {
-            self.until(Phase::Whole).await;
+            self.until(Phase::Before).await;
             tokio::join!(
                 join_all(load),
                 join_all(witnesses),
@@ -184,7 +110,7 @@ impl Clients<'_> {
     }
 
     /// A client that writes, and one that reads what was written.
-    async fn load(&self, number: usize, node: u16, counted: &RefCell<Counted>) {
+    async fn load(&self, number: usize, node: u16, counted: &RefCell<Timeline>) {
         let is_write_once = self.cluster.service().is_write_once();
         let written = Cell::new(0);
         let name = |object| {
@@ -199,7 +125,7 @@ impl Clients<'_> {
             loop {
                 let object = written.get() + 1;
                 let write = client.write(name(object), object);
-                self.paced(counted, Counts::writes, write).await;
+                self.paced(counted, Ending::Written, write).await;
                 written.set(object);
             }
         };
@@ -207,7 +133,7 @@ impl Clients<'_> {
             let mut client = self.client(node);
             loop {
                 let read = client.read(name(fastrand::u64(..=written.get())));
-                self.paced(counted, Counts::reads, read).await;
+                self.paced(counted, Ending::Read, read).await;
             }
         };
         let ((), ()) = tokio::join!(write, read);
@@ -216,20 +142,19 @@ impl Clients<'_> {
     /// Awaits an operation and counts it, and then waits until the next one is due.
     async fn paced<T>(
         &self,
-        counted: &RefCell<Counted>,
-        answered: fn(&mut Counts) -> &mut u32,
+        counted: &RefCell<Timeline>,
+        answered: Ending,
         operation: impl Future<Output = Result<T, CallError>>,
     ) {
         let due = Instant::now() + PACE;
         let phase = self.now().phase;
-        let count = match operation.await {
+        let ending = match operation.await {
             Ok(_) => answered,
-            Err(_) => Counts::errors,
+            Err(_) => Ending::Failed,
         };
-        let now = self.now();
-        let slot = now.begin.elapsed().div_duration_f64(SLOT) as usize;
-        let was_cut = [phase, now.phase] == [Phase::Cut; 2];
-        counted.borrow_mut().count(slot, was_cut, count);
+        counted
+            .borrow_mut()
+            .count(phase, self.now(), self.phase, ending);
         sleep_until(due).await;
     }
 
@@ -300,14 +225,14 @@ impl Clients<'_> {
     async fn contest(&self, node: u16) {
         let mut client = self.client(node);
         let name = |object| format!("contested-{object}");
-        self.until(Phase::Cut).await;
+        self.until(Phase::During).await;
         for object in 0..CONTESTED {
-            if self.now().phase == Phase::Cut {
+            if self.now().phase == Phase::During {
                 // Some kinds serve one side, or none.
                 let _ = client.write(name(object), self.side as u64 + 1).await;
             }
         }
-        self.until(Phase::Healed).await;
+        self.until(Phase::After).await;
         loop {
             let mut shown = Some(Vec::new());
             for object in 0..CONTESTED {

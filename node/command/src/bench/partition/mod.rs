@@ -4,27 +4,26 @@
 //! Partition-Tolerant Web Services*, SIGACT News 33(2), 2002): while the network is cut, clients of at least one side are not served, or
 //! what they see is not linearizable.
 
-use std::fs;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
-use std::thread;
 use std::time::Duration;
+use std::{fs, slice, thread};
 
 use anyhow::{Context, Result, anyhow, bail};
 use comfy_table::Table;
-use quorate::consistency::{Budget, Consistency, Register, satisfies};
 use quorate_command::namespaces::{Entrance, Side};
-use quorate_command::user_file;
-use quorate_node::small_file::PUBLIC;
 use serde::Serialize;
 use tokio::sync::{oneshot, watch};
 use tokio::time::{Instant, sleep};
 
-use self::clients::{Agreement, Clients, Counted, History, Now, Phase, Shared, lock};
+use self::clients::{Agreement, Clients, History, Shared, lock};
 use self::network::{Network, nodes_of};
-use super::Arguments;
-use super::kinds::Kind;
+use self::verdict::Verdict;
 use super::runner::{Runner, show_finished};
+use super::target::Target;
+use super::timeline::picture::{Picture, Strip};
+use super::timeline::{Counts, Now, Phase, Timeline, play};
+use super::{Arguments, publish};
 use crate::cluster::creation::make;
 use crate::cluster::processes::Running;
 use crate::config::{Cluster, Protocol};
@@ -33,7 +32,8 @@ use crate::runtime::single_threaded;
 
 mod clients;
 mod network;
-mod picture;
+mod promises;
+mod verdict;
 
 pub(crate) use network::Way;
 
@@ -43,8 +43,6 @@ const CLIENTS: usize = 4;
 const ROOM_BYTES: u64 = 8 << 20;
 /// The time, beyond the last phase, within which both sides have to agree.
 const AGREEMENT: Duration = Duration::from_secs(10);
-/// Far more than a history of this length needs.
-const BUDGET: Budget = Budget { steps: 50_000_000 };
 
 /// The result for a kind.
 #[derive(Debug, Serialize)]
@@ -56,60 +54,81 @@ struct Outcome {
     network: Way,
     /// The duration of each phase: whole, cut, healed.
     phase_seconds: f64,
-    /// The strongest consistency models that the recorded history satisfies.
-    keeps: Vec<&'static str>,
-    /// The consistency models that the budget did not suffice to decide.
-    undecided: Vec<&'static str>,
+    #[serde(flatten)]
+    verdict: Verdict,
     /// The number of recorded operations.
     recorded: usize,
-    sides: [Counted; 2],
+    sides: [Served; 2],
     /// The time from the heal until both sides showed the same, and still did so at the end.
     agreed_after_seconds: Option<f64>,
 }
 
-/// Cuts the network of each kind.
-pub(super) fn run(arguments: &Arguments, runner: &Runner, cluster: &Cluster) -> Result<()> {
+/// The operations of one side.
+#[derive(Debug, Serialize)]
+struct Served {
+    while_cut: Counts,
+    slots: Vec<Counts>,
+}
+
+/// Cuts the network of each target.
+pub(super) fn run(arguments: &Arguments, runner: &Runner, targets: &[Target]) -> Result<()> {
     let way = arguments.network.unwrap_or_else(Way::best);
+    let clients = arguments.clients.first().copied().unwrap_or(CLIENTS);
     let mut outcomes = Vec::new();
-    let measured = Kind::all().into_iter().try_for_each(|kind| {
-        note(format_args!("measuring {} under a partition", kind.title));
-        let cluster = kind.cluster(cluster)?;
+    let measured = (1..).zip(targets).try_for_each(|(number, target)| {
+        let title = target.title;
+        note(format_args!(
+            "measuring {title} under a partition ({number} of {})",
+            targets.len()
+        ));
         let experiment = Experiment {
-            cluster,
+            kind: if arguments.compares_kinds() {
+                target.system
+            } else {
+                title
+            },
+            title,
+            cluster: target.cluster.clone(),
             directory: arguments.directory.join("cluster"),
             log: arguments.log(),
-            clients: arguments.clients.first().copied().unwrap_or(CLIENTS),
+            clients,
             phase: arguments.seconds(),
         };
-        let outcome = runner.block_on(experiment.run(runner, kind, way));
-        let outcome = outcome.with_context(|| kind.title)?;
+        let outcome = runner
+            .block_on(experiment.run(runner, way))
+            .context(title)?;
         if arguments.format == Format::Json {
             print_line(serde_json::to_string(&outcome)?)?;
         }
         outcomes.push(outcome);
         Ok(())
     });
+    let caption = format!(
+        "There are {} nodes. Each side attempts {} writes and as many reads per second.",
+        arguments.nodes[0],
+        clients * clients::PER_SECOND as usize
+    );
     show_finished(measured, &outcomes, |outcomes| {
         // JSON has been printed as each kind finished.
         if arguments.format == Format::Json {
             return Ok(());
         }
         print_line("Throughput during the partition, and time to converge after it heals:")?;
-        print_table(&table(outcomes), 1)
+        print_table(&table(outcomes), 1)?;
+        publish::print_notes(slice::from_ref(&caption))
     })?;
-    if let Some(file) = &arguments.plot {
-        let svg = picture::svg(&outcomes)
-            .map_err(|error| anyhow!("cannot draw {}: {error}", file.display()))?;
-        runner
-            .writing(file, || user_file::write(file, svg.as_bytes(), PUBLIC))
-            .with_context(|| format!("cannot write {}", file.display()))?;
+    publish::save_plot(arguments, runner, || picture(&outcomes, &caption).svg())?;
+    match outcomes.iter().find(|it| it.verdict.is_violated()) {
+        Some(Outcome { title, .. }) => bail!("the history of {title} violates its guarantees"),
+        None => Ok(()),
     }
-    Ok(())
 }
 
 /// The experiment with one kind.
 #[derive(Clone, Debug)]
 struct Experiment {
+    kind: &'static str,
+    title: &'static str,
     cluster: Cluster,
     directory: PathBuf,
     log: PathBuf,
@@ -122,7 +141,7 @@ struct Experiment {
 struct SideThread {
     thread: thread::JoinHandle<()>,
     serves: oneshot::Receiver<()>,
-    counted: oneshot::Receiver<Result<Counted>>,
+    counted: oneshot::Receiver<Result<Timeline>>,
 }
 
 impl Experiment {
@@ -130,7 +149,7 @@ impl Experiment {
         self.directory.join(format!("side-{side}.toml"))
     }
 
-    async fn run(mut self, runner: &Runner, kind: Kind, way: Way) -> Result<Outcome> {
+    async fn run(mut self, runner: &Runner, way: Way) -> Result<Outcome> {
         let nodes = self.cluster.nodes.len() as u16;
         let network = Network::new(way, nodes).await?;
         self.cluster.room_bytes = ROOM_BYTES;
@@ -144,12 +163,7 @@ impl Experiment {
                 _ => self.cluster.write(&self.file(side))?,
             }
         }
-        let start = Instant::now();
-        let (now, watched) = watch::channel(Now {
-            phase: Phase::Start,
-            begin: start,
-            since: start,
-        });
+        let (now, watched) = watch::channel(Now::first(Phase::Start));
         let shared = Arc::new(Shared {
             now: watched,
             history: Mutex::new(History::new()),
@@ -161,7 +175,7 @@ impl Experiment {
         });
         let [one, other] = threads;
         let scenario = self.cut_and_heal(&network, &shared, now, [one.serves, other.serves]);
-        let counted = async |side: oneshot::Receiver<Result<Counted>>| side.await?;
+        let counted = async |side: oneshot::Receiver<Result<Timeline>>| side.await?;
         let all =
             async { tokio::try_join!(counted(one.counted), counted(other.counted), scenario) };
         let done = runner.until_signal(all).await;
@@ -173,19 +187,21 @@ impl Experiment {
         }
         fs::remove_dir_all(&self.directory)?;
         let (one, other, ()) = done?;
-        let (keeps, undecided) = strongest(&lock(&shared.history));
-        let agreement = lock(&shared.agreement);
+        let history = lock(&shared.history);
+        let agreed_after = lock(&shared.agreement).after;
         Ok(Outcome {
-            kind: kind.name,
-            title: kind.title,
+            kind: self.kind,
+            title: self.title,
             protocol: self.cluster.protocol,
             network: way,
             phase_seconds: self.phase.as_secs_f64(),
-            keeps,
-            undecided,
-            recorded: lock(&shared.history).operations().len(),
-            sides: [one, other],
-            agreed_after_seconds: agreement.after.map(|time| time.as_secs_f64()),
+            verdict: Verdict::new(&self.cluster, &history, agreed_after.is_some()),
+            recorded: history.operations().len(),
+            sides: [one, other].map(|side| Served {
+                while_cut: side.during,
+                slots: side.slots,
+            }),
+            agreed_after_seconds: agreed_after.map(|time| time.as_secs_f64()),
         })
     }
 
@@ -200,27 +216,12 @@ impl Experiment {
             side.await
                 .context("one side of the partition did not become ready")?;
         }
-        let begin = Instant::now();
-        let enter = |phase| {
-            now.send_replace(Now {
-                phase,
-                begin,
-                since: Instant::now(),
-            })
-        };
-        enter(Phase::Whole);
-        sleep(self.phase).await;
-        network.cut(true)?;
-        enter(Phase::Cut);
-        sleep(self.phase).await;
-        enter(Phase::Healed);
-        network.cut(false)?;
-        sleep(self.phase).await;
+        play(&now, self.phase, async |is_cut| network.cut(is_cut)).await?;
         let deadline = Instant::now() + AGREEMENT;
         while lock(&shared.agreement).after.is_none() && Instant::now() < deadline {
             sleep(Duration::from_millis(10)).await;
         }
-        enter(Phase::End);
+        now.send_modify(|now| now.phase = Phase::End);
         Ok(())
     }
 
@@ -249,7 +250,7 @@ impl Experiment {
         side: Side,
         shared: &Shared,
         serves: oneshot::Sender<()>,
-    ) -> Result<Counted> {
+    ) -> Result<Timeline> {
         let file = self.file(side);
         let cluster = Cluster::read(&file)?;
         let nodes = nodes_of(side, cluster.nodes.len() as u16);
@@ -279,55 +280,25 @@ impl Experiment {
     }
 }
 
-/// The strongest models that a history satisfies, and those of which this could not be decided.
-fn strongest(history: &History) -> (Vec<&'static str>, Vec<&'static str>) {
-    if history.operations().is_empty() {
-        return Default::default();
-    }
-    let register = Register { initial: None };
-    let (mut keeps, mut undecided): (Vec<Consistency>, Vec<_>) = Default::default();
-    // It asks nothing of single registers.
-    let models = Consistency::ALL.into_iter();
-    for model in models.filter(|model| *model != Consistency::ConsistentPrefix) {
-        if keeps.iter().any(|kept| kept.implies(model)) {
-            continue;
-        }
-        match satisfies(model, &register, history.operations(), BUDGET) {
-            Ok(Some(true)) => {
-                keeps.retain(|kept| !model.implies(*kept));
-                keeps.push(model);
-            }
-            Ok(Some(false)) => {}
-            Ok(None) => undecided.push(model.name()),
-            // Of registers that are written once it asks nothing.
-            Err(_) => {}
-        }
-    }
-    let keeps = keeps.into_iter().map(Consistency::name).collect();
-    (keeps, undecided)
-}
-
-impl Outcome {
-    /// The kept and the undecided consistency models, for people.
-    fn verdict(&self) -> String {
-        let kept = self.keeps.iter().map(|model| (*model).to_owned());
-        let undecided = self
-            .undecided
-            .iter()
-            .map(|model| format!("{model} (undecided)"));
-        let mut models: Vec<String> = kept.chain(undecided).collect();
-        if self.recorded == 0 && self.agreed_after_seconds.is_some() {
-            // The same at all shards.
-            models.push("atomic".to_owned());
-        }
-        models.join(", ")
-    }
-
-    fn agreement(&self) -> String {
-        match self.agreed_after_seconds {
-            Some(time) => format!("{time:.2} s"),
-            None => "timed out".to_owned(),
-        }
+fn picture<'a>(outcomes: &'a [Outcome], caption: &str) -> Picture<'a> {
+    let strip = |outcome: &'a Outcome| Strip {
+        title: outcome.title,
+        charts: outcome.sides.iter().map(|side| &side.slots[..]).collect(),
+        remarks: vec![
+            format!("Guarantees: {}", outcome.verdict.guarantees()),
+            format!("In this history: {}", outcome.verdict.in_words()),
+            match outcome.agreed_after_seconds {
+                Some(time) => format!("The sides agreed {time:.2} s after healing."),
+                None => "The sides did not converge.".to_owned(),
+            },
+        ],
+    };
+    Picture {
+        caption: format!("{caption} Grey: the network is partitioned."),
+        columns: vec!["The majority's side", "The minority's side"],
+        phase_seconds: outcomes[0].phase_seconds,
+        has_reads: true,
+        rows: outcomes.iter().map(strip).collect(),
     }
 }
 
@@ -341,7 +312,8 @@ fn table(outcomes: &[Outcome]) -> Table {
         "minority writes/s",
         "minority reads/s",
         "converged after",
-        "consistency of the history",
+        "guarantees",
+        "in this history",
     ]);
     for outcome in outcomes {
         let mut row = vec![outcome.title.to_owned()];
@@ -351,7 +323,12 @@ fn table(outcomes: &[Outcome]) -> Table {
                 counts.map(|count| format!("{:.0}", f64::from(count) / outcome.phase_seconds)),
             );
         }
-        row.extend([outcome.agreement(), outcome.verdict()]);
+        row.push(match outcome.agreed_after_seconds {
+            Some(time) => format!("{time:.2} s"),
+            None => "timed out".to_owned(),
+        });
+        row.push(outcome.verdict.guarantees());
+        row.push(outcome.verdict.in_words().to_owned());
         table.add_row(row);
     }
     table

@@ -1,15 +1,12 @@
 //! Throughput and latency against a setting, such as the number of nodes.
 
-use std::collections::BTreeSet;
 use std::error::Error;
 
 use plotters::coord::combinators::BindKeyPoints;
-use plotters::prelude::{ChartBuilder, IntoDrawingArea, LineSeries, SVGBackend, Text};
-use plotters::style::{Color, IntoFont, RGBColor, WHITE};
+use plotters::prelude::{ChartBuilder, LineSeries};
+use plotters::style::Color;
 
-use super::{
-    Access, Area, Drawn, LEGEND_LINE, Measured, NOTHING, SIZE, axis, colour, label, marker,
-};
+use super::{Area, Drawn, Line, Measured, Range, Summary, axis, bar, draw, label, marker};
 
 /// The height of a chart, in pixels.
 const CHART_HEIGHT: u32 = 340;
@@ -17,31 +14,31 @@ const CHART_HEIGHT: u32 = 340;
 /// A figure that has a chart of its own.
 struct Figure {
     caption: &'static str,
-    of: fn(&Measured) -> f64,
+    of: fn(&Summary) -> Range,
 }
 
 const FIGURES: [Figure; 2] = [
     Figure {
         caption: "operations per second",
-        of: |it| it.operations_per_second,
+        of: |it| it.ranges.operations_per_second_range,
     },
     Figure {
         caption: "median latency in ms",
-        of: |it| it.p50_milliseconds,
+        of: |it| it.ranges.p50_milliseconds_range,
     },
 ];
 
-/// The measurements of one system, work and number of clients, with the setting's values.
-struct Series<'a> {
-    first: &'a Measured,
-    points: Vec<&'a (f64, Measured)>,
-    colour: RGBColor,
-    /// The number of earlier series of the same system in the column.
-    variant: u32,
+/// A value of the setting.
+#[derive(Clone, Copy, Debug)]
+pub struct Tick {
+    /// The value, which labels the axis.
+    pub value: f64,
+    /// The value's place on the axis, in any unit.
+    pub position: i64,
 }
 
-/// Draws each measurement at its value of a setting, as an `<svg>` element. `setting` is the caption
-/// of the horizontal axis. Each kind of [`Access`] has a column, with throughput above latency.
+/// Draws each measurement at its tick, as an `<svg>` element. `setting` is the caption of the
+/// horizontal axis. Each panel has throughput above latency.
 ///
 /// This function is public for the `quorate` program, and may change in any release.
 ///
@@ -49,69 +46,37 @@ struct Series<'a> {
 ///
 /// If nothing was measured.
 pub fn plot_against(
-    points: &[(f64, Measured)],
+    measured: &[Summary],
+    ticks: &[Tick],
     setting: &str,
     title: &str,
 ) -> Result<String, Box<dyn Error>> {
-    let kinds = BTreeSet::from_iter(points.iter().map(|(_, it)| Access::of(it)));
-    let columns = Vec::from_iter(kinds.into_iter().map(|kind| (kind, series(points, kind))));
-    let most_series = columns.iter().map(|(_, all)| all.len()).max();
-    let legend = LEGEND_LINE * (most_series.ok_or(NOTHING)? as u32 + 1);
-    let size = (SIZE.0, 2 * CHART_HEIGHT + legend);
-    let mut svg = String::new();
-    {
-        let area = SVGBackend::with_string(&mut svg, size).into_drawing_area();
-        area.fill(&WHITE)?;
-        let areas = (area.titled(title, ("sans-serif", 20))?).split_evenly((1, columns.len()));
-        for (area, (kind, all)) in areas.iter().zip(&columns) {
-            let area = area.titled(&format!("{kind:?}"), ("sans-serif", 18))?;
-            let (charts, below) = area.split_vertically(area.dim_in_pixel().1 - legend);
-            for (chart, figure) in charts.split_evenly((2, 1)).iter().zip(&FIGURES) {
-                draw_chart(chart, figure, setting, all)?;
-            }
-            draw_legend(&below, all)?;
+    let name = |it: &Measured| {
+        let plural = if it.clients == 1 { "" } else { "s" };
+        format!("{}, {}, {} client{plural}", it.system, it.work, it.clients)
+    };
+    draw(measured, title, 2 * CHART_HEIGHT, name, &|panel, lines| {
+        for (chart, figure) in panel.split_evenly((2, 1)).iter().zip(&FIGURES) {
+            draw_chart(chart, figure, setting, ticks, lines)?;
         }
-        area.present()?;
-    }
-    Ok(svg)
+        Ok(())
+    })
 }
 
-fn series(points: &[(f64, Measured)], kind: Access) -> Vec<Series<'_>> {
-    let measured = Vec::from_iter(points.iter().map(|(_, it)| it.clone()));
-    let mut all: Vec<Series<'_>> = Vec::new();
-    for point @ (_, own) in points.iter().filter(|(_, it)| Access::of(it) == kind) {
-        let of_system = |series: &Series<'_>| series.first.system == own.system;
-        let has_load = |it: &Measured| (&it.work, it.clients) == (&own.work, own.clients);
-        if let Some(series) = all
-            .iter_mut()
-            .find(|it| of_system(it) && has_load(it.first))
-        {
-            series.points.push(point);
-            continue;
-        }
-        let (red, green, blue) = colour(&measured, &own.system);
-        all.push(Series {
-            first: own,
-            points: vec![point],
-            colour: RGBColor(red, green, blue),
-            variant: all.iter().filter(|it| of_system(it)).count() as u32,
-        });
-    }
-    for series in &mut all {
-        (series.points).sort_by(|(one, _), (other, _)| one.total_cmp(other));
-    }
-    all
-}
-
-/// Plotters lets only an axis of integers choose its own ticks.
-fn thousandths(value: f64) -> i64 {
-    (value * 1e3).round() as i64
-}
-
-fn draw_chart(area: &Area<'_>, figure: &Figure, setting: &str, all: &[Series<'_>]) -> Drawn {
-    let points = all.iter().flat_map(|series| &series.points);
-    let figures = axis(points.clone().map(|(_, it)| (figure.of)(it)).collect())?;
-    let mut values = Vec::from_iter(points.map(|(value, _)| thousandths(*value)));
+fn draw_chart(
+    area: &Area<'_>,
+    figure: &Figure,
+    setting: &str,
+    ticks: &[Tick],
+    lines: &[Line<'_>],
+) -> Drawn {
+    let points = lines.iter().flat_map(|line| &line.points);
+    let figures = axis(points.map(|point| (figure.of)(point)).collect())?;
+    let tick = |position: &i64| {
+        let tick = ticks.iter().find(|tick| tick.position == *position);
+        tick.map_or_else(String::new, |tick| tick.value.to_string())
+    };
+    let mut values = Vec::from_iter(ticks.iter().map(|tick| tick.position));
     values.sort_unstable();
     values.dedup();
     let (least, most) = (values[0], values[values.len() - 1]);
@@ -127,38 +92,22 @@ fn draw_chart(area: &Area<'_>, figure: &Figure, setting: &str, all: &[Series<'_>
     chart
         .configure_mesh()
         .label_style(("sans-serif", 16))
-        .x_label_formatter(&|it| label(&(*it as f64 / 1e3)))
+        .x_label_formatter(&tick)
         .y_label_formatter(&label)
         .x_desc(setting)
         .y_desc(figure.caption)
         .draw()?;
-    for series in all {
-        let line = series
-            .points
-            .iter()
-            .map(|(x, it)| (thousandths(*x), (figure.of)(it)));
-        chart.draw_series(LineSeries::new(line.clone(), series.colour.stroke_width(2)))?;
-        chart.draw_series(line.map(|point| marker(point, series.colour, series.variant)))?;
-    }
-    Ok(())
-}
-
-fn draw_legend(area: &Area<'_>, all: &[Series<'_>]) -> Drawn {
-    for (series, y) in all.iter().zip((10..).step_by(LEGEND_LINE as usize)) {
-        let Measured {
-            system,
-            work,
-            clients,
-            ..
-        } = series.first;
-        let plural = if *clients == 1 { "" } else { "s" };
-        let text = format!("{system}, {work}, {clients} client{plural}");
-        area.draw(&marker((88, y), series.colour, series.variant))?;
-        area.draw(&Text::new(
-            text,
-            (104, y - 6),
-            ("sans-serif", 16).into_font(),
-        ))?;
+    for line in lines {
+        let mut medians = Vec::new();
+        for (point, &index) in line.points.iter().zip(&line.indexes) {
+            let x = ticks[index].position;
+            let range = (figure.of)(point);
+            chart.draw_series([bar(range, line.colour, |y| (x, y))])?;
+            chart.draw_series([marker((x, range.median), line.colour, line.variant)])?;
+            medians.push((x, range.median));
+        }
+        medians.sort_by_key(|(x, _)| *x);
+        chart.draw_series(LineSeries::new(medians, line.colour.stroke_width(2)))?;
     }
     Ok(())
 }
