@@ -314,7 +314,7 @@ fn a_counterexample_says_which_quorum_is_missing_what_differs_and_which_part_of_
     for (mutant, words) in [
         (
             "skips-joint",
-            "of the voters {1, 2, 3}, only server 1 has stored the joint membership",
+            "of the voters {1, 2, 3}, only server 1 has stored any entry of this change",
         ),
         (
             "keeps-old-membership",

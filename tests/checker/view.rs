@@ -322,6 +322,7 @@ fn the_names_of_lanes_stay_inside_a_narrow_diagram() {
             }],
             flights: Vec::new(),
             outages: Vec::new(),
+            spans: Vec::new(),
         };
         let svg = sequence.draw(320, Colours::Light);
         let svg = roxmltree::Document::parse(&svg).unwrap();

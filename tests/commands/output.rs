@@ -146,16 +146,15 @@ fn the_benchmark_of_replacements_counts_the_election_that_replaces_the_leader() 
 
 #[test]
 fn a_wide_table_is_split_and_keeps_every_number_whole() {
-    let output = bench(&["--protocol", "primary-backup", "--metrics", "--keys", "10"]);
+    let output = bench(&["--cut", "--protocol", "abd", "--network", "proxies"]);
     assert!(output.status.success(), "{output:?}");
     let results = String::from_utf8(output.stdout).unwrap();
     assert_fits(&results);
-    let mut rows = rows(&results, "primary-backup");
-    rows.retain(|row| row[1..3] == ["write", "1"]);
+    let rows = rows(&results, "ABD");
     assert_eq!(rows.len(), 2, "{results}");
-    let numbers = rows.iter().flat_map(|row| &row[3..]);
-    let numbers: Vec<f64> = numbers.map(|cell| cell.parse().unwrap()).collect();
-    assert_eq!(numbers.len(), 9, "{results}");
+    let cells = rows.iter().flat_map(|row| &row[1..]);
+    let numbers = cells.filter(|cell| cell.parse::<f64>().is_ok());
+    assert_eq!(numbers.count(), 5, "{results}");
 }
 
 #[test]

@@ -8,6 +8,7 @@ use quorate_checker::explorer::{About, Opened, Site};
 use quorate_test_support::Text;
 
 use super::browser::Result;
+use super::page::DEAD_END;
 use super::{Page, Test};
 
 pub const TESTS: &[(&str, Test)] = &[
@@ -162,7 +163,7 @@ async fn complete(page: &Page, query: &str) -> Result {
 
 /// Clicks the first property whose line has this text, and returns the actions of its run.
 async fn open_run(page: &Page, text: &str) -> Result<Vec<String>> {
-    let link = format!("//h3/following-sibling::ul[1]/li[contains(., \"{text}\")]/a");
+    let link = format!("//*[@id='verdicts']/li[contains(., \"{text}\")]/a");
     let link = page.browser.wait_for(&link).await?;
     let address = link.attr("href").await?.ok_or("it is a link")?;
     link.click().await?;
@@ -177,18 +178,16 @@ async fn blocks(page: &Page) -> Result {
     complete(page, "?model=two-phase-commit&instance=gone-for-good").await?;
     let run = open_run(page, "Liveness violated (expected)").await?;
     assert!(run.concat().contains("coordinator crashes"), "{run:?}");
-    assert!(
-        run.last().unwrap().contains("⟳ the run stays here forever"),
-        "{run:?}"
-    );
-    Ok(())
+    run.last().unwrap().assert_contains("⟳ back at the start");
+    page.open(DEAD_END).await?;
+    page.browser.see("⟳ the run stays here forever").await
 }
 
 async fn partitions(page: &Page) -> Result {
     complete(page, "?model=three-phase-commit&instance=partition").await?;
     let run = open_run(page, "Counterexample found").await?;
     run.concat().assert_contains("the network partitions");
-    page.browser.see("partition: participant 2 cut off").await
+    page.browser.see("partition: participant 1 cut off").await
 }
 
 async fn reads_stale(page: &Page) -> Result {
@@ -213,8 +212,10 @@ async fn progresses(page: &Page) -> Result {
     complete(page, "?model=paxos&instance=actors&--proposers=1").await?;
     page.browser.see("Liveness holds").await?;
     let run = open_run(page, "A is chosen").await?;
-    // A proposal, and four messages each for two acceptors.
-    assert_eq!(run.len(), 9, "{run:?}");
+    // A proposal, and three messages each for two acceptors.
+    assert_eq!(run.len(), 7, "{run:?}");
+    run[6].assert_contains("receives Accept(");
+    assert_eq!(open_run(page, "A is learned").await?.len(), 9);
     Ok(())
 }
 

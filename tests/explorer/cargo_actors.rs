@@ -55,7 +55,7 @@ pub const TESTS: &[(&str, Test)] = &[
 /// A mutant whose counterexample is found at once.
 const QUICK: &str = "2pc --mutant majority-commits";
 
-struct Explorer {
+pub struct Explorer {
     process: Running,
     url: String,
 }
@@ -70,7 +70,7 @@ impl Front {
         Ok(Explorer { process, url })
     }
 
-    async fn open(self, page: &Page, model: &str, fragment: &str) -> Result<Explorer> {
+    pub async fn open(self, page: &Page, model: &str, fragment: &str) -> Result<Explorer> {
         let explorer = self.start(model)?;
         let address = format!("{}{fragment}", explorer.url);
         page.browser.client.goto(&address).await?;
@@ -80,7 +80,7 @@ impl Front {
 
 impl Explorer {
     /// Leaves the page first, so that it reports no stopped server.
-    async fn close(self, page: &Page) -> Result {
+    pub async fn close(self, page: &Page) -> Result {
         page.open("").await?;
         drop(self.process);
         page.browser.console_errors().await?;

@@ -27,6 +27,10 @@ pub const TESTS: &[(&str, Test)] = &[
         |page| Box::pin(explains_mutants(page)),
     ),
     (
+        "a_link_to_a_missed_deadline_has_the_time_and_the_deadline",
+        |page| Box::pin(explains_a_deadline(page)),
+    ),
+    (
         "a_property_of_steps_shows_the_state_before_and_after",
         |page| Box::pin(explains_a_step(page)),
     ),
@@ -174,15 +178,33 @@ async fn explains_mutants(page: &Page) -> Result {
             assert_eq!(entry.name(), "sketches");
             continue;
         };
-        let report = entry.check_mutant(mutant.mutant, &Settings::default())?;
-        let reported = Reported {
-            name: mutant.breaks,
-            title: report.breaks_title,
-            run: run_of(&report.address.ok_or("the mutant is found")?)?,
-            lines: report.reason,
-        };
-        let query = format!("?model={}&mutant={}", entry.name(), mutant.mutant);
-        compare(page, &query, &[reported]).await?;
+        follow_link_of_mutant(page, *entry, mutant.mutant).await?;
+    }
+    Ok(())
+}
+
+async fn explains_a_deadline(page: &Page) -> Result {
+    follow_link_of_mutant(page, catalogue::model("raft")?, "slow-heartbeat").await?;
+    let explanation = page.text("#explanation").await?;
+    explanation.assert_contains("after stabilisation, and the deadline is");
+    Ok(())
+}
+
+/// Opens the link that `check` prints. The server has never searched this mutant.
+async fn follow_link_of_mutant(page: &Page, entry: &dyn Entry, mutant: &str) -> Result {
+    let report = entry.check_mutant(mutant, &Settings::default())?;
+    let reported = Reported {
+        name: report.breaks,
+        title: report.breaks_title,
+        run: run_of(&report.address.ok_or("the mutant is found")?)?,
+        lines: report.reason,
+    };
+    let (model, run) = (entry.name(), &reported.run);
+    for front in [STATERIGHT, QUORATE] {
+        let link = format!("?model={model}&mutant={mutant}#/steps/{run}");
+        front.show(page, &link).await?;
+        assert_explains(page, &reported).await?;
+        page.text("#mutant").await?.assert_contains(report.summary);
     }
     Ok(())
 }
@@ -199,9 +221,8 @@ async fn follows_the_click(page: &Page) -> Result {
     STATERIGHT.search(page).await?;
     for reported in &all {
         let name = reported.name;
-        let link = format!(
-            "//h3/following-sibling::ul[1]//a[normalize-space()=\"{name}\" or .=\"Always {name}\"]"
-        );
+        let link =
+            format!("//*[@id='verdicts']//a[normalize-space()=\"{name}\" or .=\"Always {name}\"]");
         page.browser.wait_for(&link).await?.click().await?;
         assert_explains(page, reported).await?;
     }

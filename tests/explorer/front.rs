@@ -29,7 +29,7 @@ pub const STATERIGHT: Front = Front {
     path: "stateright/",
     back: Key::Up,
     check: "Run to completion",
-    choice: ".main-flex-left > ul:last-child a",
+    choice: "#choices a",
     step: ".path-list .is-selected-state",
     diagram: ".hscroll",
 };

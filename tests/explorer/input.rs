@@ -13,6 +13,10 @@ pub const TESTS: &[(&str, Test)] = &[
     ("a_quick_second_click_takes_a_second_step", |page| {
         Box::pin(clicks_twice(page))
     }),
+    (
+        "the_space_bar_plays_after_a_click_on_another_button",
+        |page| Box::pin(plays_after_a_click(page)),
+    ),
     ("the_arrow_keys_work_after_a_click_on_a_control", |page| {
         Box::pin(presses_after_a_click(page))
     }),
@@ -20,7 +24,7 @@ pub const TESTS: &[(&str, Test)] = &[
 
 /// Makes the search seem to run forever. Sets `isUpdated` once the page has had a response while the
 /// button of the mouse is down.
-const ENDLESS_SEARCH: &str = r"
+pub const ENDLESS_SEARCH: &str = r"
     const plain = window.fetch;
     addEventListener('pointerdown', () => (window.isPressed = true));
     window.fetch = async (address, options) => {
@@ -36,7 +40,7 @@ const ENDLESS_SEARCH: &str = r"
 async fn clicks_during_a_search(page: &Page) -> Result {
     let browser = &page.browser;
     for (front, property) in [
-        (STATERIGHT, "h3 + ul a"),
+        (STATERIGHT, "#verdicts a"),
         (QUORATE, "#claims .prominent button"),
     ] {
         front
@@ -87,4 +91,12 @@ async fn presses_after_a_click(page: &Page) -> Result {
         .await?;
     browser.press(QUORATE.back).await?;
     wait_for_step(page, 15).await
+}
+
+async fn plays_after_a_click(page: &Page) -> Result {
+    QUORATE.show(page, FIGURE_8).await?;
+    page.browser.click_on("#back").await?;
+    wait_for_step(page, 17).await?;
+    page.browser.press_character(' ').await?;
+    wait_for_step(page, 18).await
 }

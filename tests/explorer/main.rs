@@ -17,13 +17,17 @@ mod browser;
 mod cargo_actors;
 mod explanations;
 mod first_minute;
+mod first_screen;
 mod front;
 mod handing_on;
 mod input;
 mod page;
+mod picture;
 mod place;
 mod properties;
+mod statements;
 mod stateright_page;
+mod tours;
 mod zoom;
 
 use browser::{Browser, Result, Tools};
@@ -33,6 +37,9 @@ type Test = for<'a> fn(&'a Page) -> Pin<Box<dyn Future<Output = Result> + 'a>>;
 fn main() -> ExitCode {
     if std::env::var_os(cargo_actors::AS_CARGO_ACTORS).is_some() {
         return quorate_actors::command::main();
+    }
+    if std::env::var_os(statements::AS_CARGO_PLAIN).is_some() {
+        return quorate_plain::command::main();
     }
     let arguments = Arguments::from_args();
     let tools = Tools::find();
@@ -54,6 +61,10 @@ fn main() -> ExitCode {
         explanations::LARGE,
         input::TESTS,
         place::TESTS,
+        statements::TESTS,
+        first_screen::TESTS,
+        picture::TESTS,
+        tours::TESTS,
     ];
     let trials = tests.concat().into_iter().map(|(name, test)| {
         let mut large = page::LARGE.iter().chain(explanations::LARGE);

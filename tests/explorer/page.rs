@@ -75,8 +75,10 @@ pub const DUEL: &str = "?model=paxos&instance=duel\
 pub const DUEL_STEPS: usize = 26;
 /// A participant in doubt, whose coordinator has crashed permanently.
 pub const BLOCKED: &str = "?model=two-phase-commit&instance=gone-for-good\
-                       #/steps/0/0/1/2/0/0/0/4?cycle=7";
-pub const BLOCKED_STEPS: usize = 7;
+                       #/steps/0/0/1/2/0/0/0/4/2/3/2?cycle=8";
+pub const BLOCKED_STEPS: usize = 10;
+/// A participant waits for a message that was lost, and nobody sends it again.
+pub const DEAD_END: &str = "?model=sketches&instance=2pc-lossy#/steps/0/0/0/1?cycle=3";
 
 impl Page {
     /// Opens the page at this query and fragment, and waits until the run is there.
@@ -250,14 +252,11 @@ async fn shows_a_loop(page: &Page) -> Result {
 }
 
 async fn shows_a_dead_end(page: &Page) -> Result {
-    page.show(BLOCKED).await?;
+    page.show(DEAD_END).await?;
     page.browser
         .see("no fair action is enabled in its last state")
         .await?;
     assert_eq!(page.browser.count("#diagram .quorate-dead-end").await?, 1);
-    let next = page.text("#next").await?;
-    let inquiry = "participant 2's timer Inquire(t1.1) fires (changes nothing)";
-    assert!(next.contains(inquiry), "{next}");
     Ok(())
 }
 
@@ -403,7 +402,7 @@ async fn guides(page: &Page) -> Result {
         page.browser.click("next").await?;
     }
     page.browser.see(blocked).await?;
-    assert_eq!(page.text("#place").await?, "step 7 of 7");
+    assert_eq!(page.text("#place").await?, "step 10 of 10");
     // The next text is about another instance.
     page.browser.click("next").await?;
     page.browser.see(recovers).await?;
@@ -435,9 +434,9 @@ async fn guides_by_keyboard(page: &Page) -> Result {
     for _ in 0..=BLOCKED_STEPS {
         page.browser.press(Key::Right).await?;
     }
-    page.browser.wait_until(&is_at(6)).await?;
+    page.browser.wait_until(&is_at(7)).await?;
     page.browser.press(Key::Left).await?;
-    page.browser.wait_until(&is_at(5)).await
+    page.browser.wait_until(&is_at(6)).await
 }
 
 async fn guides_on_a_phone(page: &Page) -> Result {

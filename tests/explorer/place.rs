@@ -24,7 +24,7 @@ pub const TESTS: &[(&str, Test)] = &[
 ];
 
 /// Returns the selectors whose first element is cut off by the window or by a scrolling ancestor.
-const CUT_OFF: &str = "
+pub const CUT_OFF: &str = "
     const clips = (it) => getComputedStyle(it).overflowY !== 'visible';
     const ancestors = (it) => it.parentElement ? [it.parentElement, ...ancestors(it.parentElement)] : [];
     return selectors.filter((selector) => {
@@ -80,6 +80,11 @@ async fn keeps_scrolling(page: &Page) -> Result {
     browser.resize(1280, 800, Scheme::Light).await?;
     for front in [STATERIGHT, QUORATE] {
         front.show(page, DUEL).await?;
+        // Near the end of the diagram, a box that grows would have to scroll.
+        for _ in 0..7 {
+            browser.press(front.back).await?;
+        }
+        wait_for_step(page, DUEL_STEPS - 7).await?;
         browser.middle_of(".quorate-beat.here").await?;
         let diagram = format!("document.querySelector('{}')", front.diagram);
         // Puts the previous step's row just below the names of the lanes.
@@ -87,18 +92,18 @@ async fn keeps_scrolling(page: &Page) -> Result {
             "const row = {diagram}.querySelector('[data-step=\"{}\"]');
              {diagram}.scrollTop += row.getBoundingClientRect().top - {diagram}.getBoundingClientRect().top - 60;
              return {diagram}.scrollTop",
-            DUEL_STEPS - 1
+            DUEL_STEPS - 8
         );
         let chosen = browser.value(&scroll).await?;
         assert_ne!(chosen, 0);
         browser.press(front.back).await?;
-        wait_for_step(page, DUEL_STEPS - 1).await?;
+        wait_for_step(page, DUEL_STEPS - 8).await?;
         let top = format!("return {diagram}.scrollTop");
         assert_eq!(browser.value(&top).await?, chosen, "/{}", front.path);
 
         browser.value(NO_DIAGRAMS).await?;
         browser.click_on(front.choice).await?;
-        wait_for_step(page, DUEL_STEPS).await?;
+        wait_for_step(page, DUEL_STEPS - 7).await?;
         assert_ne!(browser.value(&top).await?, 0, "/{}", front.path);
     }
     Ok(())

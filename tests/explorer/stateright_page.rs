@@ -87,6 +87,9 @@ async fn lists_properties(page: &Page) -> Result {
     page.open("").await?;
     browser.see("Always agreement").await?;
     assert_eq!(browser.client.title().await?, "Stateright Explorer");
+    browser
+        .value("document.querySelector('.assertions summary').click()")
+        .await?;
     let text = browser.texts("body").await?.concat();
     let subject = page.json("subject").await?;
     for property in subject["claims"].as_array().ok_or("a list")? {

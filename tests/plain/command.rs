@@ -120,6 +120,20 @@ fn a_report_that_cannot_be_written_gets_status_2() {
 }
 
 #[test]
+fn the_explorer_searches_by_itself_and_serves_no_file_of_the_working_directory() {
+    let project = Path::new(env!("CARGO_TARGET_TMPDIR")).join("project-with-ui");
+    std::fs::create_dir_all(project.join("ui")).unwrap();
+    std::fs::write(project.join("ui/app.js"), "private").unwrap();
+    let address = free_address();
+    let mut command = command_of(PROGRAM, ["2pc", "explore", &address]);
+    command.current_dir(project);
+    let _server = Running::watch_stdout(command);
+    eventually(|| TcpStream::connect(&address).is_ok());
+    http::get(&address, "/app.js").assert_lacks("private");
+    eventually(|| http::get(&address, "/.status").contains("\"done\":true"));
+}
+
+#[test]
 fn the_documented_commands_work() {
     let mut count = 0;
     for (_, examples) in documentation::pages() {

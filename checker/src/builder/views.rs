@@ -9,11 +9,11 @@ use itertools::Itertools;
 use quorate_engine::check::ErasedCheck;
 use stateright::actor::{ActorModel, Id};
 
-use super::ModelCheck;
 use super::choices::RunDescription;
+use super::{ModelCheck, worst_cases};
 use crate::properties::{DETERMINISTIC, NO_DEADLOCK, Run, SYMMETRIC};
 use crate::reports::actors::ActorView;
-use crate::reports::shown::Fact;
+use crate::reports::shown::{Fact, Operation};
 use crate::search::actors::erased::Split;
 use crate::search::actors::{CheckableActor, Clause, Running};
 use crate::search::erased::{ErasedModel, ErasedState};
@@ -48,6 +48,18 @@ where
     ) -> Self {
         let erased = move |history: &ErasedState| phrases(history.revealed());
         self.choices.views.history = Some(Arc::new(erased));
+        self
+    }
+
+    /// Lets the diagram draw the operations of clients whose requests are all in flight from the
+    /// start. `clients` sends those requests, and `operations` lists the invoked ones in order.
+    pub fn show_operations(
+        mut self,
+        clients: Id,
+        operations: impl Fn(&H) -> Vec<Operation> + Send + Sync + 'static,
+    ) -> Self {
+        let erased = move |history: &ErasedState| operations(history.revealed());
+        self.choices.views.operations = Some((clients, Arc::new(erased)));
         self
     }
 
@@ -137,6 +149,19 @@ pub fn explaining(
             run_descriptions: &run_descriptions,
             view,
         };
-        describer.describe(name, run)
+        let mut lines = Vec::from_iter(missed_deadline(&check, name, run));
+        lines.extend(describer.describe(name, run));
+        lines
     }))
+}
+
+/// The line with which a report begins to explain a finite run that has missed a deadline.
+fn missed_deadline(check: &ErasedCheck, name: &str, run: &Run<ErasedModel>) -> Option<String> {
+    let phases = check.phases().filter(|_| run.cycle.is_none())?;
+    let (wait, deadline) = phases.overdue(run.last().revealed(), name)?;
+    Some(worst_cases::late(
+        &wait,
+        deadline,
+        check.is_timed_from_start(),
+    ))
 }

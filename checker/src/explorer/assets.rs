@@ -22,7 +22,7 @@ const SHARED: &[&str] = &modules![
 ];
 
 /// The further modules of Stateright's page.
-const OF_STATERIGHT: &[&str] = &modules!["stateright-steps", "stateright"];
+const OF_STATERIGHT: &[&str] = &modules!["stateright-steps", "stateright-lists", "stateright"];
 
 /// The further modules of Quorate's page.
 const MODULES: &[&str] = &modules![

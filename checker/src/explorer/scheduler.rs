@@ -138,14 +138,18 @@ impl Scheduler<'_> {
                     Some(Intervention::Crash) => Class::Crash,
                     Some(Intervention::Partition { .. }) => Class::Partition,
                     Some(Intervention::Recover | Intervention::Heal) => Class::Repair,
-                    None => match typed.action(state, action).kind {
-                        ActionKind::Fault if is_disruptive => Class::Loss,
-                        ActionKind::Fault => Class::Repair,
-                        _ if is_disruptive => Class::Disruption,
-                        ActionKind::Request => Class::Request,
-                        ActionKind::Timer => Class::Timer,
-                        ActionKind::Delivery | ActionKind::Flush | ActionKind::Other => Class::Work,
-                    },
+                    Some(Intervention::Stabilise) | None => {
+                        match typed.action(state, action).kind {
+                            ActionKind::Fault if is_disruptive => Class::Loss,
+                            ActionKind::Fault => Class::Repair,
+                            _ if is_disruptive => Class::Disruption,
+                            ActionKind::Request => Class::Request,
+                            ActionKind::Timer => Class::Timer,
+                            ActionKind::Delivery | ActionKind::Flush | ActionKind::Other => {
+                                Class::Work
+                            }
+                        }
+                    }
                 }
             });
         classes.collect()

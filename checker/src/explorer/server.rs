@@ -6,7 +6,8 @@
 //! * `GET /api/models` lists the models.
 //! * `GET /api/front` returns the front page's cards.
 //! * `GET /api/tour?model=raft&tour=log` returns a tour.
-//! * `GET /api/subject` and `/api/parameters` describe the selected model.
+//! * `GET /api/subject` and `/api/parameters` describe the selected model, and `/api/guide`
+//!   returns its page of the guide.
 //! * `GET /api/run/RUN` returns each state, with its enabled actions and the status of each
 //!   property. With `from=N`, it omits the first N states.
 //! * `GET /api/scenes/RUN` returns each state's messages, blocked links and timers, and also
@@ -36,6 +37,7 @@
 //! KiB. A run may have 5,000 steps, or fewer under a low `--memory`. A longer one gets status 414.
 
 use std::collections::HashMap;
+use std::fs;
 use std::net::TcpListener;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::str::FromStr;
@@ -233,6 +235,10 @@ impl Server {
             ("GET", "itf", _) => json_response(&opened.itf(&numbers()?)?),
             ("GET", "graph", _) => json_response(&exhibition.graph(&numbers()?)?),
             ("GET", "subject", "") => json_response(&opened.subject()),
+            ("GET", "guide", "") => {
+                let page = opened.guide().ok_or_else(not_found)?;
+                Ok(Response::new("text/plain", fs::read(page)?))
+            }
             ("GET", "parameters", "") => json_response(&exhibition.parameters()),
             ("GET", "search", "") => json_response(&exhibition.searches.view()),
             ("POST", "search", "") => {

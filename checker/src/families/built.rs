@@ -143,6 +143,7 @@ impl Built {
         exhibit.notes = Notes {
             notation: label.notation,
             assumptions: label.assumptions,
+            assertions: label.assertions,
         };
         let about = About {
             model: label.model,

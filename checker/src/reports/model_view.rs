@@ -76,6 +76,8 @@ pub struct Notes {
     pub notation: Vec<&'static str>,
     /// The assumptions that the checker cannot see, because the actors enforce them.
     pub assumptions: Vec<String>,
+    /// The safety properties that a page folds into one line.
+    pub assertions: Vec<&'static str>,
 }
 
 /// The verdict on a property.

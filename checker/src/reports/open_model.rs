@@ -1,6 +1,7 @@
 //! Describes the model that is open in the Explorer.
 
 use std::fmt::{self, Debug};
+use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
 
@@ -32,7 +33,15 @@ impl Opened {
             "claims": claims,
             "why_expected": Vec::from_iter(why_expected),
             "notes": self.exhibit.notes,
+            "has_guide": self.guide().is_some(),
         })
+    }
+
+    /// The model's page of the guide. An installed program may have outlived its sources.
+    pub(crate) fn guide(&self) -> Option<PathBuf> {
+        let directory = Path::new(self.exhibit.presentation.guides?);
+        let pages = [self.about.model, "README"].map(|name| directory.join(format!("{name}.md")));
+        pages.into_iter().find(|page| page.is_file())
     }
 }
 

@@ -47,6 +47,8 @@ pub struct Presentation {
     /// group is a heading and a space-separated list of flag names without leading dashes. A flag
     /// belongs to the first group that lists it. Unknown flags are ignored.
     pub parameter_groups: Vec<(&'static str, &'static str)>,
+    /// A directory of Markdown files. The Explorer links to `MODEL.md` in it, or else to `README.md`.
+    pub guides: Option<&'static str>,
 }
 
 impl Default for Presentation {
@@ -62,6 +64,7 @@ impl Default for Presentation {
             bounds: all_parameters,
             headline_instances: Vec::new(),
             parameter_groups: Vec::new(),
+            guides: None,
         }
     }
 }

@@ -31,7 +31,9 @@ use std::ops::Range;
 use std::time::Duration;
 
 use itertools::{Itertools, iproduct};
-use quorate::paxos::{Learner, Output, Progress, Proposer, Quorums, Request, Rules, State, Timer};
+use quorate::paxos::{
+    Learner, Output, Progress, Proposer, Quorums, Request, Rules, State, Timer, Vote,
+};
 use quorate::timing::PaxosTimeouts;
 use quorate_actors::Check;
 use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes};
@@ -69,6 +71,11 @@ type Phased = Check<Paxos, Chosen>;
 const DECIDES: &str = "a proposed value leads to a decision";
 const SURVIVES: &str = "one running proposer is enough";
 const LEARNED: &str = "a chosen value is learned";
+/// For each of the first two values, the names of its witnesses.
+const WITNESSES: [(char, &str, &str); 2] = [
+    ('A', "A is chosen", "A is learned"),
+    ('B', "B is chosen", "B is learned"),
+];
 
 /// Builds the actors, their network and their faults, without properties.
 pub fn model(size: Size, code: Code<Paxos, dyn Rules>) -> ActorModel<Node<Paxos>, (), Chosen> {
@@ -117,18 +124,18 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
 fn safety(mut check: Unphased, size: Size) -> Unphased {
     check = check
         .invariant("agreement", |it| it.history(agreement))
-        .invariant("validity", |it| it.jointly(proposal, validity))
-        .witness("A is chosen", |it| {
-            it.history(|chosen| chosen.contains(&'A'))
-        });
-    if size.proposers > 1 {
+        .invariant("validity", |it| it.jointly(proposal, validity));
+    for (value, chosen, learned) in WITNESSES.into_iter().take(size.proposers.into()) {
         check = check
-            .witness("B is chosen", |it| {
-                it.history(|chosen| chosen.contains(&'B'))
+            .witness(chosen, |it| {
+                it.jointly(vote, move |votes, _| is_chosen(size, value, votes))
             })
-            .witness("a proposer adopts another's value", |it| {
-                it.some_actor(has_adopted, |has, _| *has)
-            });
+            .witness(learned, |it| it.history(move |all| all.contains(&value)));
+    }
+    if size.proposers > 1 {
+        check = check.witness("a proposer adopts another's value", |it| {
+            it.some_actor(has_adopted, |has, _| *has)
+        });
     }
     check
 }
@@ -256,6 +263,24 @@ fn proposer(state: &State<char>) -> Option<&Proposer<char>> {
 /// The value that a proposer has received from the client. The value survives a crash.
 fn proposal(state: &State<char>) -> Option<char> {
     proposer(state)?.campaign.map(|(_, value)| value)
+}
+
+/// An acceptor's latest vote.
+fn vote(state: &State<char>) -> Option<Vote<char>> {
+    match state {
+        State::Acceptor(acceptor) => acceptor.accepted,
+        State::Proposer(_) | State::Learner(_) => None,
+    }
+}
+
+/// Whether the latest votes of a quorum are for `value` in one ballot.
+fn is_chosen(size: Size, value: char, votes: &[&Option<Vote<char>>]) -> bool {
+    let votes = votes.iter().copied().flatten();
+    let ballots = votes
+        .filter(|(_, it)| *it == value)
+        .map(|(ballot, _)| ballot);
+    let quorum = usize::from(quorums(size).phase_2);
+    ballots.counts().into_values().any(|count| count >= quorum)
 }
 
 // Safety (§2.1)

@@ -7,8 +7,10 @@
 use std::fmt::{self, Debug, Display};
 use std::hash::{Hash, Hasher};
 use std::io::{self, Write};
-use std::net::TcpListener;
+use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::sync::Arc;
+use std::time::Duration;
+use std::{env, fs, process, thread};
 
 use quorate::protocol::Protocol;
 use stateright::actor::{ActorModel, ActorModelState, Id};
@@ -20,12 +22,13 @@ use crate::text::{Action, describe_action, describe_state, kind};
 /// A property's condition is a function pointer, so each index needs a function of its own.
 const PROPERTIES_MAX: usize = 16;
 
-/// Hides the panel "Current state", and the two checkboxes that show its verdicts.
-const STYLE: &str = r#"<style>
-    label:has([data-bind*="StateProperties"]),
-    h3:has(+ [data-bind*="selectedStep().properties"]),
-    [data-bind*="selectedStep().properties"] { display: none }
-</style>"#;
+/// Clears and removes the two checkboxes that show the verdicts of the panel "Current state". The
+/// page runs no `<script>` in a picture, but it does run the handler of an image that fails to load.
+const WITHOUT_VERDICTS: &str = r#"<img hidden alt="" src="data:," onerror="
+    app.showCurrentStateProperties(false);
+    app.showPerStateProperties(false);
+    document.querySelectorAll('label:has([data-bind*=StateProperties])').forEach((it) => it.remove());
+">"#;
 
 /// Serves the model until the process ends.
 pub fn serve<P, C, H>(model: ActorModel<Process<P>, C, H>, address: &str) -> io::Result<()>
@@ -42,10 +45,34 @@ where
     let address = TcpListener::bind(address)
         .and_then(|listener| listener.local_addr())
         .map_err(|error| io::Error::other(format!("cannot serve {address}: {error}")))?;
+    leave_working_directory()?;
+    thread::spawn(move || start_search(address));
     writeln!(io::stdout(), "http://{address} shows {}", model.cfg)?;
     let model = Arc::new(model);
     Shown { model }.checker().serve(address);
     Ok(())
+}
+
+/// Stateright would serve the files of `./ui` in place of its own.
+fn leave_working_directory() -> io::Result<()> {
+    let empty = env::temp_dir().join(format!("quorate-plain-{}", process::id()));
+    let entered = fs::create_dir(&empty).and_then(|()| env::set_current_dir(&empty));
+    entered.map_err(|error| io::Error::other(format!("{}: {error}", empty.display())))?;
+    // Unix removes a directory that is in use. Elsewhere, it stays behind.
+    let _ = fs::remove_dir(&empty);
+    Ok(())
+}
+
+/// The page says "Searching" from the start, although Stateright waits for this request.
+fn start_search(address: SocketAddr) -> io::Result<String> {
+    let mut server = loop {
+        match TcpStream::connect(address) {
+            Ok(server) => break server,
+            Err(_) => thread::sleep(Duration::from_millis(10)),
+        }
+    };
+    server.write_all(b"POST /.runtocompletion HTTP/1.0\r\n\r\n")?;
+    io::read_to_string(server)
 }
 
 struct Shown<P: Protocol, C, H: Clone + Debug + Hash> {
@@ -130,7 +157,7 @@ impl<P: Protocol, C, H: Clone + Debug + Hash + PartialEq> Model for Shown<P, C, 
             let name = process.protocol.name(process_id(Id::from(index)));
             svg = svg.replace(&format!(">{index}</text>"), &format!(">{name}</text>"));
         }
-        Some(svg + STYLE)
+        Some(svg + WITHOUT_VERDICTS)
     }
 }
 

@@ -2,6 +2,7 @@
 
 use itertools::Itertools;
 use quorate_checker::Settings;
+use quorate_checker::entry::Selection;
 use quorate_checker::explorer::{ModelView, RunNumbers, ShownRun};
 use quorate_checker::report::Outcome;
 use quorate_checker::shown::{Colours, Panel};
@@ -18,6 +19,12 @@ fn each_tour_walks_through_runs_that_the_models_have() {
         for tour in entry.tours() {
             let stops = tour.stops(entry).unwrap_or_else(|error| panic!("{error}"));
             assert!(stops.len() > 1, "{}: {} places", tour.title, stops.len());
+            for stop in stops.iter().filter(|stop| stop.run.contains("cycle")) {
+                let selection = Selection::of_query(&stop.subject).unwrap();
+                let opened = entry.open(&selection).unwrap();
+                let run = opened.exhibit.run(&stop.run.parse().unwrap()).unwrap();
+                assert!(!run.violations.is_empty(), "the cycle is unfair: {stop:?}");
+            }
             for run in &tour.runs {
                 let last = run.texts.last().map(|(at, _)| *at);
                 assert_eq!(

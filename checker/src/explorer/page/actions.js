@@ -1,9 +1,10 @@
 // The next actions: those that are enabled, and those that a bound disables.
 
 import { $, h, refill } from "./dom.js";
-import { makesProgress, remarkOn } from "./findings.js";
-import { continued, visit } from "./navigation.js";
+import { makesProgress, remarkOn, stabilisationNote, stabilises } from "./findings.js";
+import { continued, move, visit } from "./navigation.js";
 import { currentState, page, subscribe } from "./store.js";
+import { isInTour } from "./tour.js";
 
 /** The list shows this many of a bound's actions. The picture's menus have all of them. */
 const DISABLED_SHOWN = 3;
@@ -13,7 +14,8 @@ const DISABLED_SHOWN = 3;
  * @param {string} label
  */
 export function actionButton(next, label = next.words) {
-  const onclick = () => visit(continued(next.number ?? 0));
+  // A shorter run would end the tour.
+  const onclick = () => (isInTour() && next.number === page.numbers[page.at + 1] ? move(page.at + 1) : visit(continued(next.number ?? 0)));
   return h("button", { "data-key": next.words, class: !makesProgress(next) && "repeated", onclick }, label + remarkOn(next));
 }
 
@@ -96,7 +98,8 @@ function showActions() {
   refill($("next"),
     panels.map((panel, place) => group(panel.name, ofProcess(place))),
     group(enabled.some(({ process }) => process != null) ? "other actions" : "actions", ofProcess(undefined)),
-    group("faults and recoveries", buttons(({ kind }) => kind === "fault"), "faults"),
+    group("faults and recoveries", buttons((action) => action.kind === "fault" && !stabilises(action)), "faults"),
+    enabled.some(stabilises) && group("stabilisation", [stabilisationNote(), ...buttons(stabilises)]),
     panics.map(({ words, panic }) => h("p", { class: "violated" }, `${words}: the model panics with “${panic}”`)),
     !enabled.length && !panics.length && h("p", {}, "No action changes this state."),
     group("disabled by a bound", [beyondBounds(() => true), waitingTimers(), ...bounds.map(shortened)], "bounds"),

@@ -18,7 +18,7 @@ type Scene = {
 };
 type Intervention =
   | ({ type: "deliver" | "drop" } & InFlight)
-  | { type: "crash" | "recover" | "heal" }
+  | { type: "crash" | "recover" | "heal" | "stabilise" }
   | { type: "partition"; blocked: Link[] };
 type Picture = { scene: Scene | null; interventions: (Intervention | null)[] };
 
@@ -72,7 +72,8 @@ type Subject = {
   claims: Property[];
   /** For each property, the reason why its violation is expected. */
   why_expected?: (string | null)[];
-  notes?: { notation: string[]; assumptions: string[] };
+  notes?: { notation: string[]; assumptions: string[]; assertions: string[] };
+  has_guide?: boolean;
 };
 type Parameter = { flag: string; group: string | null; help: string; value: Change["from"]; choices: string[] };
 type ModelParameters = {
@@ -101,6 +102,12 @@ type StatusResponse = {
   search: Search;
   claims: number[];
   verdicts: string[];
+  model: string;
+  done: boolean;
+  recent_path: string;
+  unique_state_count: number;
+  max_depth: number;
+  properties: [expectation: string, name: string, run: string | null][];
 };
 
 type Stop = { subject: string; run: string; at: number; text: string };

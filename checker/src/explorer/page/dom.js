@@ -51,25 +51,74 @@ export function svg(tag, attributes = {}, ...children) {
 }
 
 /**
+ * Changes a container, and keeps the keyboard focus on the element with the same `data-key`. If
+ * that is gone, the container gets the focus.
+ * @param {HTMLElement} container
+ * @param {() => void} change
+ */
+function keepingFocus(container, change) {
+  const active = document.activeElement;
+  const hadFocus = active !== container && container.contains(active);
+  change();
+  if (!hadFocus || document.activeElement === active) return;
+  const keyed = /** @type {HTMLElement[]} */ ([...container.querySelectorAll("[data-key]")]);
+  (keyed.find((element) => element.dataset.key === active?.getAttribute("data-key")) ?? container).focus({ preventScroll: true });
+}
+
+/**
  * Like `fill`, but keeps the keyboard focus and the open `details`, which `data-key` identifies.
- * If the focused element is gone, the container gets the focus.
  * @param {HTMLElement} container
  * @param {...(Child | Child[])} children
  */
 export function refill(container, ...children) {
-  /** @param {string} selector */
-  const all = (selector) => /** @type {HTMLElement[]} */ ([...container.querySelectorAll(selector)]);
-  const active = document.activeElement;
-  const hadFocus = active !== container && container.contains(active);
-  const key = active?.getAttribute("data-key");
-  const opened = all("details[open] > summary").map((summary) => summary.dataset.key);
-  fill(container, ...children);
-  for (const summary of all("summary[data-key]")) {
-    if (opened.includes(summary.dataset.key)) summary.parentElement?.setAttribute("open", "");
-  }
-  const same = all("[data-key]").find((element) => element.dataset.key === key);
-  if (hadFocus) (same ?? container).focus({ preventScroll: true });
+  const summaries = () => /** @type {HTMLElement[]} */ ([...container.querySelectorAll("summary[data-key]")]);
+  const opened = summaries().filter((summary) => summary.matches("[open] > *")).map((summary) => summary.dataset.key);
+  keepingFocus(container, () => {
+    fill(container, ...children);
+    for (const summary of summaries()) {
+      if (opened.includes(summary.dataset.key)) summary.parentElement?.setAttribute("open", "");
+    }
+  });
 }
+
+/**
+ * Whether an old node can stand for a new one. A button keeps its handler, so it must be equal.
+ * @param {Node} old
+ * @param {Node} wanted
+ */
+function isCounterpart(old, wanted) {
+  if (!(old instanceof Element && wanted instanceof Element) || old.nodeName === "BUTTON") return old.isEqualNode(wanted);
+  return old.nodeName === wanted.nodeName && old.getAttribute("data-key") === wanted.getAttribute("data-key");
+}
+
+/**
+ * @param {Element} element
+ * @param {Element} wanted
+ */
+function patchChildren(element, wanted) {
+  const unused = new Set(element.childNodes);
+  const children = [...wanted.childNodes].map((child) => {
+    const old = [...unused].find((node) => isCounterpart(node, child));
+    if (!old) return child;
+    unused.delete(old);
+    if (old instanceof Element && child instanceof Element) {
+      for (const name of old.getAttributeNames()) if (name !== "open" && !child.hasAttribute(name)) old.removeAttribute(name);
+      for (const { name, value } of child.attributes) old.setAttribute(name, value);
+      patchChildren(old, child);
+    }
+    return old;
+  });
+  for (const old of unused) old.remove();
+  children.forEach((child, place) => child === element.childNodes[place] || element.insertBefore(child, element.childNodes[place] ?? null));
+}
+
+/**
+ * Like `refill`, but changes only what differs, so that a selection of text also survives. A
+ * search's updates use this. Equal buttons must do the same.
+ * @param {HTMLElement} container
+ * @param {...(Child | Child[])} children
+ */
+export const patch = (container, ...children) => keepingFocus(container, () => patchChildren(container, h("div", {}, ...children)));
 
 /**
  * Scrolls only the container, so that the page itself stays where it is.

@@ -1,7 +1,8 @@
 // What both pages say about properties, counterexamples and next actions.
 
 import { writeRun } from "./address.js";
-import { $, h, refill } from "./dom.js";
+import { $, h, patch } from "./dom.js";
+import { apiUrl } from "./source.js";
 
 /** The sign and the words for a property's status in one state. A tick is left to a search's verdict. */
 export const STANDINGS = {
@@ -25,6 +26,32 @@ export function remarkOn(next) {
   if (next.isRepetition) return next.is_idle ? " (again, and changes nothing)" : " (again)";
   return next.is_idle ? " (changes nothing)" : "";
 }
+
+/** @param {Next} next */
+export const stabilises = (next) => next.intervention?.type === "stabilise";
+
+export const stabilisationNote = () => h("p", { class: "why stabilisation" },
+  "When the system stabilises, the faults end: nothing more is lost or crashes, and timers fire on time. Liveness is judged from then on.");
+
+/** @param {Property} property */
+export const isReachability = (property) => property.kind === "sometimes" || property.kind === "some step";
+
+/**
+ * @param {Subject} subject
+ * @param {number} claim
+ */
+export const isAssertion = ({ notes, claims }, claim) => notes?.assertions.includes(claims[claim].name) ?? false;
+
+/** @param {number} total */
+const countAssertions = (total) => `${total} assertion${total === 1 ? "" : "s"} on each step`;
+
+/**
+ * One line that opens, for the assertions that need no attention.
+ * @param {{ status: import("./dom.js").Child, item: HTMLElement }[]} assertions They all have the same status.
+ */
+export const foldAssertions = (assertions) => assertions.length > 0 && h("li", { class: "assertions", "data-key": "assertions" },
+  h("details", {}, h("summary", { "data-key": "assertions" }, assertions[0].status, " ", countAssertions(assertions.length)),
+    h("ul", {}, assertions.map(({ item }) => item))));
 
 /** @param {Property} property One that a run violates. */
 export const isSafety = ({ kind }) => ["always", "every step", "stays reachable"].includes(kind);
@@ -51,19 +78,80 @@ export function rankedViolations(run, { about, claims }, opened) {
 }
 
 /**
- * The lines with which `check` explains a violation. For a search's own run, they include the search's advice.
+ * Says which property the user has opened, unless the run violates it.
+ * @param {Run} run
+ * @param {import("./address.js").RunNumbers} numbers
+ * @param {Search | null} search
+ * @param {Subject} subject
+ */
+export function headlineOf(run, numbers, search, { claims }) {
+  const claim = numbers.property ?? -1;
+  if (!claims[claim] || run.violations?.some((it) => it.claim === claim)) return null;
+  const [{ title }, verdict] = [claims[claim], search?.verdicts[claim]];
+  const example = run.states.findIndex((state) => state.claims[claim].standing === "example");
+  if (example >= 0) return `★ Step ${example} of this run reaches “${title}”.`;
+  if (verdict?.holds && verdict.run === writeRun(numbers)) return `✓ “${title}” holds. This is its slowest run.`;
+  return `This run does not ${isReachability(claims[claim]) ? "reach" : "violate"} “${title}”.`;
+}
+
+/**
+ * The lines with which `check` explains a violation. They describe only the step that completes it.
+ * For a search's own run, they include the search's advice.
  * @param {Violation} violation
  * @param {import("./address.js").RunNumbers} numbers
  * @param {Search | null} search
  * @param {Subject} subject
  */
-export function explanationOf({ claim, lines }, numbers, search, subject) {
+export function explanationOf({ claim, step, lines }, numbers, search, subject) {
   const isOfSearch = search?.verdicts[claim]?.run === writeRun(numbers);
   const reasons = isOfSearch && search.reasons[claim].length ? search.reasons[claim] : lines;
   const why = subject.why_expected?.[claim];
   // The indented lines are the parts of a state. Like `check`, the page leaves out the messages.
   const shown = reasons.filter((line) => !/^ +in flight /.test(line));
-  return [...(why ? [why] : []), ...shown].map((line) => h("p", { class: line.startsWith(" ") && "part" }, line.trim()));
+  const paragraphs = [...(why ? [why] : []), ...shown].map((line) => h("p", { class: line.startsWith(" ") && "part" }, line.trim()));
+  return paragraphs.length ? [h("b", {}, `Step ${step}:`), ...paragraphs] : [];
+}
+
+/**
+ * Says what a mutant's bug is, and what `check` says if it has not shown.
+ * @param {Search | null} search
+ * @param {Subject} subject
+ */
+export function mutantNotes(search, { about: { mutant }, claims }) {
+  if (!mutant) return [];
+  const target = claims.findIndex(({ name }) => name === mutant.breaks);
+  const hasShown = claims.some(({ expected }, claim) => expected && search?.verdicts[claim]?.holds === false);
+  const isMissed = !hasShown && (target < 0 ? search?.exhausted : search?.verdicts[target]?.holds);
+  return [
+    h("p", {}, h("b", {}, "Planted bug: "), `${mutant.summary}.`),
+    isMissed && h("p", { class: "missed" }, h("b", {}, "UNDECIDED: the planted bug has not shown.")),
+  ];
+}
+
+/**
+ * What a mutant leaves unchecked. Its model may lack the assertions, so that the bug can do its harm,
+ * and its search ends at its own property.
+ * @param {Search | null} search
+ * @param {Subject} subject
+ */
+function skippedForMutant(search, subject) {
+  const { about, claims, notes } = subject;
+  if (!about.mutant) return [];
+  const hasEnded = search?.claim != null && !search.running;
+  const undecided = [...claims.keys()].filter((claim) => hasEnded && !search.verdicts[claim]);
+  const titles = undecided.filter((claim) => !isAssertion(subject, claim)).map((claim) => claims[claim].title);
+  const absent = (notes?.assertions ?? []).filter((name) => claims.every((claim) => claim.name !== name));
+  const assertions = absent.length + undecided.length - titles.length;
+  return assertions ? [...titles, countAssertions(assertions)] : titles;
+}
+
+/**
+ * @param {Subject} subject
+ * @param {string} selection
+ */
+export function showGuide(subject, selection) {
+  $("guide").hidden = !subject.has_guide;
+  $("guide").setAttribute("href", apiUrl("guide", selection));
 }
 
 /**
@@ -72,11 +160,11 @@ export function explanationOf({ claim, lines }, numbers, search, subject) {
  * @param {Subject} subject
  */
 export function showQualifications(search, subject) {
-  const unchecked = search?.unchecked ?? [];
+  const unchecked = [...new Set([...skippedForMutant(search, subject), ...(search?.unchecked ?? [])])];
   const assumptions = [...(search?.assumptions ?? []), ...(subject.notes?.assumptions ?? [])];
-  refill($("qualifications"),
+  patch($("qualifications"),
     unchecked.length > 0 && h("p", {}, h("b", {}, "Not checked: "), unchecked.join("; ")),
-    assumptions.length > 0 && h("details", { open: true }, h("summary", { "data-key": "assumptions" }, "Assumptions"),
+    assumptions.length > 0 && h("details", {}, h("summary", { "data-key": "assumptions" }, "Assumptions"),
       h("ul", {}, assumptions.map((assumption) => h("li", {}, assumption)))));
 }
 

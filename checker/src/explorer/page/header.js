@@ -2,6 +2,7 @@
 
 import { fragmentOf } from "./address.js";
 import { $, attempt, fill, h } from "./dom.js";
+import { showGuide } from "./findings.js";
 import { visit } from "./navigation.js";
 import { apiUrl, ask, runUrl } from "./source.js";
 import { page, subscribe } from "./store.js";
@@ -54,7 +55,8 @@ function showSubject() {
   const name = `${model}, ${mutant ? `mutant ${mutant.mutant}` : instance}`;
   document.title = `${name} – Explorer`;
   fill($("name"), name);
-  fill($("about"), mutant ? `Bug: ${mutant.summary}. Size: ${bounds}.` : summary || bounds);
+  fill($("about"), mutant || instance === "default" ? bounds || summary : summary || bounds);
+  showGuide(page.subject, page.selection ?? "");
   attempt(showChoices)();
 }
 

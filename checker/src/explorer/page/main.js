@@ -20,12 +20,23 @@ const STEPS = { ArrowLeft: -1, ArrowRight: 1, Home: -Infinity, End: Infinity };
 /** @param {MouseEvent | KeyboardEvent} event */
 const hasModifier = (event) => event.ctrlKey || event.altKey || event.metaKey || event.shiftKey;
 
+/** Whether a click has placed the focus, and not the keyboard. */
+let isClicked = false;
+const CONTROLS = "select, input, summary, button, a";
+
+addEventListener("pointerdown", () => (isClicked = true));
+
 addEventListener("keydown", (event) => {
-  // A click leaves the focus on its control. A list of options still has the keys ↑ and ↓.
-  const controls = event.key === " " ? "select, input, dialog, summary, button, a" : "dialog";
-  const isHandled = event.defaultPrevented || /** @type {Element} */ (event.target).closest(controls);
+  if (event.key === "Tab") isClicked = false;
+  const target = /** @type {HTMLElement} */ (event.target);
+  // A click leaves the focus on its control, which must not take the space bar. A list of options
+  // still has the keys ↑ and ↓.
+  const isForControl = event.key === " " && (target.closest("#menu") || (target.closest(CONTROLS) && !isClicked));
+  const isHandled = event.defaultPrevented || isForControl || target.closest("dialog");
   if (isHandled || hasModifier(event) || !KEYS[event.key] || !(isOpen() || page.isLoading)) return;
   event.preventDefault();
+  // Some browsers press a focused button when the key is released.
+  if (event.key === " " && target.closest(CONTROLS)) target.blur();
   if (page.isLoading && STEPS[event.key]) moveInAddress(STEPS[event.key]);
   else if (isOpen()) KEYS[event.key]();
 });

@@ -5,7 +5,7 @@ import { $, h, refill, svg } from "./dom.js";
 import { makesProgress } from "./findings.js";
 import { ballotOf } from "./logs.js";
 import { describeMessage, drawnMessages, isAbout, linkMenu, messageMenu, openMenu, processMenu } from "./menu.js";
-import { leastHeight, placeMessages, placeProcesses } from "./placement.js";
+import { along, curveOf, leastHeight, placeMessages, placeProcesses } from "./placement.js";
 import { announce, currentState, isOpen, page, subscribe } from "./store.js";
 
 /** @typedef {import("./placement.js").Box} Box */
@@ -61,22 +61,27 @@ function processes(panels, boxes) {
 }
 
 /**
- * @param {Box} from
- * @param {Box} to
- */
-const angle = (from, to) => Math.atan2(to.y - from.y, to.x - from.x);
-
-/**
  * Marks the direction in which a link is broken. It is off the middle, where links cross.
  * @param {Box} from
  * @param {Box} to
  */
 function arrowhead(from, to) {
-  const [x, y] = [0.45 * from.x + 0.55 * to.x, 0.45 * from.y + 0.55 * to.y];
-  return svg("polygon", { points: "-9,-7 9,0 -9,7", style: `translate:${x}px ${y}px;rotate:${angle(from, to)}rad` });
+  const { x, y, angle } = along(curveOf(from, to), 0.55);
+  return svg("polygon", { points: "-9,-7 9,0 -9,7", style: `translate:${x}px ${y}px;rotate:${angle}rad` });
 }
 
 /**
+ * Whether delivering a message is possible, changes something, and is no repetition.
+ * @param {InFlight} message
+ */
+function isLive(message) {
+  const { scene, next } = currentState();
+  return !hasLink(scene?.blocked ?? [], message.from, message.to)
+    && next.some((action) => makesProgress(action) && action.kind === "delivery" && isAbout(action, message));
+}
+
+/**
+ * The links that carry a message or are broken.
  * @param {Scene} scene
  * @param {Panel[]} panels
  * @param {Box[]} boxes
@@ -87,6 +92,8 @@ function links(scene, panels, boxes) {
     const directions = [[one, other], [other, one]];
     const blocked = directions.filter((link) => hasLink(scene.blocked, ...link));
     const broken = blocked.length ? blocked : directions.filter((link) => hasLink(scene.breaking ?? [], ...link));
+    const messages = drawnMessages().filter((message) => hasLink(directions, message.from, message.to));
+    if (!broken.length && !messages.length) return null;
     const oneWay = broken.length === 1 ? broken[0] : null;
     const name = `link between ${panels[other].name} and ${panels[one].name}`;
     const opens = opensMenu(name, () => linkMenu(other, one));
@@ -96,12 +103,13 @@ function links(scene, panels, boxes) {
       event.preventDefault();
       opens.onclick();
     };
-    const ends = { x1: from.x, y1: from.y, x2: to.x, y2: to.y };
-    const [kind, condition] = blocked.length ? ["blocked", ", blocked"] : broken.length ? ["breaking", ", broken after stabilisation"] : ["", ""];
+    const { start, bend, end } = curveOf(from, to);
+    const ends = { d: `M${start.x} ${start.y}Q${bend.x} ${bend.y} ${end.x} ${end.y}` };
+    const [kind, condition] = blocked.length ? ["blocked", ", blocked"] : broken.length ? ["breaking", ", broken after stabilisation"] : [messages.some(isLive) ? "" : "idle", ""];
     const remark = oneWay ? `${condition} from ${panels[oneWay[0]].name} to ${panels[oneWay[1]].name}` : condition;
     const attributes = { class: `link ${kind}`.trim(), role: "button", tabindex: 0, onkeydown };
     return svg("g", { ...attributes, ...opens, "aria-label": name + remark },
-      svg("title", {}, name + remark), svg("line", { class: "target", ...ends }), oneWay && arrowhead(boxes[oneWay[0]], boxes[oneWay[1]]), svg("line", ends));
+      svg("title", {}, name + remark), svg("path", { class: "target", ...ends }), oneWay && arrowhead(boxes[oneWay[0]], boxes[oneWay[1]]), svg("path", ends));
   }));
 }
 
@@ -134,25 +142,22 @@ function countingChips(all) {
 
 /**
  * Names every message if there is room. Otherwise leaves out the hollow ones, and then only counts the others.
- * @param {Scene} scene
  * @param {Box[]} boxes
  */
-function messageButtons(scene, boxes) {
+function messageButtons(boxes) {
   const { clientWidth, clientHeight } = $("cluster");
-  /** @param {InFlight} message */
-  const isLive = (message) => !hasLink(scene.blocked, message.from, message.to)
-    && currentState().next.some((next) => makesProgress(next) && next.kind === "delivery" && isAbout(next, message));
   const known = drawnMessages().filter(({ from, to }) => boxes[from] && boxes[to]);
   const live = known.filter(isLive);
   const all = [...live, ...known.filter((message) => !live.includes(message))];
   /** @param {Chip[]} chips */
-  const place = (chips) => placeMessages(chips.map((chip) => ({ ...chip, width: 7 * chip.label.length + 26 })), boxes, clientWidth, clientHeight);
+  const place = (chips, mayStray = false) =>
+    placeMessages(chips.map((chip) => ({ ...chip, width: 7 * chip.label.length + 26 })), boxes, clientWidth, clientHeight, mayStray);
   const named = [all, live].map((some) => some.map(namedChip)).find((chips) => chips.length <= NAMED_MAX && !place(chips).includes(null));
   const chips = named ?? countingChips(live);
-  const placed = place(chips);
+  const placed = place(chips, true);
   const buttons = chips.map(({ from, to, messages, label }, index) => {
     const [box, title] = [placed[index], messages.map(describeMessage).join("\n")];
-    const arrow = h("span", { class: "arrow", "aria-hidden": "true", style: `rotate:${angle(boxes[from], boxes[to])}rad` });
+    const arrow = h("span", { class: "arrow", "aria-hidden": "true", style: `rotate:${along(curveOf(boxes[from], boxes[to]), 0.5).angle}rad` });
     const attributes = { class: live.includes(messages[0]) ? "message" : "message idle", title, "aria-label": `${label}: ${title}` };
     return box && h("button", { ...attributes, style: position(box), ...opensMenu(`${index} ${title}`, () => messages.flatMap(messageMenu)) }, arrow, label);
   });
@@ -180,13 +185,14 @@ function showPicture() {
   cluster.hidden = !scene && panels.length < 2;
   $("hint").hidden = cluster.hidden || page.at > 0 || page.tour != null;
   if (cluster.hidden) return;
-  cluster.style.minHeight = `${leastHeight(panels.length, cluster.clientWidth)}px`;
-  const boxes = placeProcesses(panels.length, cluster.clientWidth, cluster.clientHeight);
+  cluster.style.minHeight = `${leastHeight(panels, cluster.clientWidth)}px`;
+  const boxes = placeProcesses(panels, cluster.clientWidth, cluster.clientHeight);
   refill(cluster,
     scene && svg("svg", { role: "group", "aria-label": "Links" }, links(scene, panels, boxes)),
     processes(panels, boxes),
-    scene && messageButtons(scene, boxes));
+    scene && messageButtons(boxes));
 }
 
-subscribe("step", showPicture);
+// The other parts of the step determine the picture's height, so they come first.
+subscribe("step", () => queueMicrotask(showPicture));
 new ResizeObserver(showPicture).observe($("cluster"));

@@ -1,9 +1,9 @@
 // The properties: their status in the current state, and the search's verdicts.
 
-import { $, attempt, count, fill, h, refill } from "./dom.js";
-import { STANDINGS, explanationOf, rankedViolations, showNotation, showQualifications } from "./findings.js";
+import { $, attempt, count, h, patch } from "./dom.js";
+import { STANDINGS, explanationOf, foldAssertions, headlineOf, isAssertion, isReachability, isSafety, rankedViolations, showNotation, showQualifications } from "./findings.js";
 import { move } from "./navigation.js";
-import { find, isReachability, mutantProperty } from "./search.js";
+import { find, mutantProperty } from "./search.js";
 import { currentState, isOpen, page, subscribe } from "./store.js";
 
 /** The sign and the words for each status. */
@@ -110,18 +110,46 @@ function verdictOf(place) {
 }
 
 /** @param {number} place */
+const statusWords = (place) => (standingOf(place) === "refuted" ? refutation(place) : SIGNS[standingOf(place)][1]);
+
+/** @param {number} place */
+function signOf(place) {
+  const standing = standingOf(place);
+  return h("span", { class: `standing ${standing}`, role: "img", "aria-label": statusWords(place) }, SIGNS[standing][0]);
+}
+
+/** @param {number} place */
+const isProminent = (place) => ["violated", "refuted", "undecided"].includes(standingOf(place));
+
+/** @param {number} place */
 function propertyItem(place) {
-  const [{ title, kind }, standing] = [page.subject.claims[place], standingOf(place)];
-  const [sign, status] = SIGNS[standing];
-  const words = standing === "refuted" ? refutation(place) : status;
-  const isProminent = sign === "✗" || sign === "?";
-  const heading = [
-    h("span", { class: `standing ${standing}`, role: "img", "aria-label": words }, sign), " ",
-    isProminent && h("b", { class: standing }, `${words}: `), title,
-  ];
+  const [{ title, kind }, words] = [page.subject.claims[place], statusWords(place)];
+  const heading = [signOf(place), " ", isProminent(place) && h("b", { class: standingOf(place) }, `${words}: `), title];
   const why = h("p", { class: "why" }, `${kind}: ${currentState().claims[place].words}. `, verdictOf(place));
-  if (isProminent) return h("li", { class: "prominent" }, heading, why);
-  return h("li", {}, h("details", {}, h("summary", { "data-key": title, title: `${words}: ${title}` }, heading), why));
+  if (isProminent(place)) return h("li", { class: "prominent", "data-key": `item ${place}` }, heading, why);
+  return h("li", { "data-key": `item ${place}` }, h("details", {}, h("summary", { "data-key": title, title: `${words}: ${title}` }, heading), why));
+}
+
+/** The properties that need attention come first, and the assertions last. */
+function showList() {
+  /** @param {number} place */
+  const rank = (place) => ["violated", "refuted", "undecided", standingOf(place)].indexOf(standingOf(place));
+  const places = [...page.subject.claims.keys()].toSorted((one, other) => rank(one) - rank(other));
+  const assertions = places.filter((place) => isAssertion(page.subject, place) && !isProminent(place));
+  const folded = assertions.filter((place) => standingOf(place) === standingOf(assertions[0]));
+  patch($("claims"),
+    places.filter((place) => !folded.includes(place)).map(propertyItem),
+    foldAssertions(folded.map((place) => ({ status: signOf(place), item: propertyItem(place) }))));
+}
+
+function showViolation() {
+  const [first, ...others] = rankedViolations(page.run, page.subject, page.property).filter(({ claim }) => standingOf(claim) === "violated");
+  const more = others.length > 0 && ` (and ${others.length} more)`;
+  const isLater = first && first.step < page.at && isSafety(page.subject.claims[first.claim]);
+  const status = first && `${violation(first.claim)}${isLater ? `, first in step ${first.step}` : ""}: `;
+  patch($("headline"), headlineOf(page.run, page, page.search, page.subject));
+  patch($("violated"), first && [h("strong", {}, status), page.subject.claims[first.claim].title, more]);
+  patch($("explanation"), first?.step === page.at && explanationOf(first, page, page.search, page.subject));
 }
 
 /** Buttons for the examples, and for the counterexamples that are expected or known. */
@@ -131,19 +159,13 @@ function showExamples() {
     if (isReachability(property)) return !isViolated && findButton(place, `example: ${property.title}`);
     return isViolated && findButton(place, `counterexample: ${property.title}`);
   });
-  refill($("examples"), buttons.some(Boolean) && h("h2", {}, "Examples and counterexamples"), buttons);
+  patch($("examples"), buttons.some(Boolean) && h("h2", {}, "Examples and counterexamples"), buttons);
 }
 
 function showProperties() {
   if (!isOpen()) return;
-  const places = [...page.subject.claims.keys()];
-  /** @param {number} place */
-  const rank = (place) => ["violated", "refuted", "undecided", standingOf(place)].indexOf(standingOf(place));
-  refill($("claims"), places.toSorted((one, other) => rank(one) - rank(other)).map(propertyItem));
-  const [first, ...others] = rankedViolations(page.run, page.subject, page.property).filter(({ claim }) => standingOf(claim) === "violated");
-  const more = others.length > 0 && ` (and ${others.length} more)`;
-  fill($("violated"), first && [h("strong", {}, `${violation(first.claim)}: `), page.subject.claims[first.claim].title, more]);
-  fill($("explanation"), first && explanationOf(first, page, page.search, page.subject));
+  showList();
+  showViolation();
   showQualifications(page.search, page.subject);
   showExamples();
 }

@@ -1,7 +1,8 @@
 // The background search: starts it, shows its progress, and opens the run that it finds.
 
 import { fragmentOfEvidence } from "./address.js";
-import { $, afterClick, attempt, count, fill, h, newTickets, refill } from "./dom.js";
+import { $, afterClick, attempt, count, fill, h, newTickets, patch } from "./dom.js";
+import { mutantNotes } from "./findings.js";
 import { closeModel, load, visit } from "./navigation.js";
 import { apiUrl, ask, untilNextPoll } from "./source.js";
 import { announce, page, subscribe } from "./store.js";
@@ -9,9 +10,8 @@ import { announce, page, subscribe } from "./store.js";
 const watches = newTickets();
 /** @type {number | null} The property whose run opens when the search ends. */
 let followed = null;
-
-/** @param {Property} property */
-export const isReachability = (property) => property.kind === "sometimes" || property.kind === "some step";
+/** Whether the user has asked for that run. Otherwise only a counterexample opens. */
+let isRequested = false;
 
 /** The position of the property that the open mutant must violate, or -1. */
 export const mutantProperty = () => page.subject.claims.findIndex(({ name }) => name === page.subject.about.mutant?.breaks);
@@ -24,8 +24,12 @@ export async function find(place) {
   const known = place == null ? null : page.search?.verdicts[place];
   if (known?.run) return visit(fragmentOfEvidence(known.run, place));
   followed = place;
-  return watch(ask(apiUrl("search", page.selection ?? "", { claim: place }), "POST"));
+  isRequested = true;
+  return watch(startSearch(place));
 }
+
+/** @param {number | null} claim */
+const startSearch = (claim) => ask(apiUrl("search", page.selection ?? "", { claim }), "POST");
 
 /**
  * Keeps asking for the search's progress, so that the page also notices a stopped or restarted server.
@@ -53,7 +57,8 @@ async function watch(first) {
 
 /** @param {Search} search */
 function openFollowed(search) {
-  const run = followed == null ? null : search.verdicts[followed]?.run;
+  const verdict = followed == null ? null : search.verdicts[followed];
+  const run = isRequested || !verdict?.holds ? verdict?.run : null;
   const fragment = run && fragmentOfEvidence(run, followed);
   followed = null;
   if (!fragment) return;
@@ -71,8 +76,8 @@ function progress(search) {
   const stop = attempt(() => ask(apiUrl("stop", page.selection ?? ""), "POST"));
   return [
     h("progress", { "aria-label": "searching" }),
-    `Searching (${goal}): ${size(search)} `,
     h("button", { "data-key": "stop", onclick: stop }, "stop"),
+    ` Searching (${goal}): `, size(search),
   ];
 }
 
@@ -85,8 +90,7 @@ function mutantFinding(search) {
   if (place < 0) return [];
   const [{ title }, verdict] = [page.subject.claims[place], search.verdicts[place]];
   const isViolated = page.run.states.some((state) => state.claims[place].standing === "violated");
-  if (verdict && (isViolated || (verdict.run && (!verdict.holds || isReachability(page.subject.claims[place]))))) return [];
-  if (verdict?.holds) return [`This instance does not expose the bug: “${title}” holds.`];
+  if (verdict && (isViolated || verdict.run || verdict.holds)) return [];
   if (verdict) {
     const why = ` in none of its ${count(verdict.states)} states. No single run shows this, so there is no counterexample to open.`;
     return [h("strong", {}, "violated (expected): "), `The mutant reaches “${title}”${why}`];
@@ -103,8 +107,9 @@ function showSearch() {
   const ended = search.verdicts.every(Boolean) ? "visited every state" : "ended without deciding every property";
   const outcome = search.exhausted ? ended : search.stopped && `stopped ${search.stopped}`;
   const check = h("button", { "data-key": "check", onclick: attempt(() => find(null)) }, "check all properties");
-  refill($("search"), search.running ? progress(search) : [outcome && `The search ${outcome}: ${size(search)}. `, check]);
-  refill($("finding"), mutantFinding(search));
+  patch($("search"), search.running ? progress(search) : [outcome && `The search ${outcome}: ${size(search)}. `, check]);
+  patch($("finding"), mutantFinding(search));
+  patch($("mutant"), mutantNotes(page.run.violations?.some(({ claim }) => claim === mutantProperty()) ? null : search, page.subject));
 }
 
 /** A mutant without a run in its address opens at its counterexample. */
@@ -114,7 +119,8 @@ function resume() {
   if (!search) return watches();
   const wantsRun = place >= 0 && !location.hash;
   if (wantsRun) followed = place;
-  return wantsRun && !search.verdicts[place] ? find(place) : watch(Promise.resolve(search));
+  isRequested = false;
+  return watch(wantsRun && !search.verdicts[place] ? startSearch(place) : Promise.resolve(search));
 }
 
 subscribe("search", showSearch);

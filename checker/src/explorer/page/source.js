@@ -24,8 +24,11 @@ export function apiUrl(route, selection, parameters = {}) {
  */
 export const runUrl = (route, selection, { numbers, cycle }) => apiUrl(`${route}/${numbers.join("/")}`, selection, { cycle });
 
-/** The error for a link that a program with other rules has made. */
-class ForeignLink extends Error {}
+/** The error for a query that names an unknown model, or the model of a program with other rules. */
+class WrongQuery extends Error {}
+
+/** The routes that know only the query, and no run. */
+const OF_QUERY = /^\/api\/(subject|parameters|search|tour)\?/;
 
 /**
  * Shows why an address cannot be opened, with a link to one that can.
@@ -33,7 +36,7 @@ class ForeignLink extends Error {}
  */
 export function refuseAddress(error) {
   complain(error);
-  const keepsQuery = location.hash && !(error instanceof ForeignLink);
+  const keepsQuery = location.hash && !(error instanceof WrongQuery);
   const href = `${location.pathname}${keepsQuery ? location.search : ""}`;
   $("error").append(" ", h("a", { href }, keepsQuery ? "Open the model without this run." : "Open the model of this Explorer."));
 }
@@ -44,7 +47,7 @@ export async function ask(url, method = "GET") {
     throw new Error("The Explorer does not respond. Start it again, and reload this page.");
   });
   const body = await response.json();
-  if (response.status === 409) throw new ForeignLink(body.error);
+  if (!response.ok && OF_QUERY.test(url)) throw new WrongQuery(body.error);
   if (!response.ok) throw new Error(body.error);
   return body;
 }

@@ -1,20 +1,17 @@
 // Builds the steps that Stateright's page lists, from a run of Quorate's server.
 
 import { fragmentWith } from "./address.js";
-import { STANDINGS, isSafety, makesProgress, rankedViolations, remarkOn } from "./findings.js";
+import { STANDINGS, isSafety, rankedViolations } from "./findings.js";
 
 /**
  * The fields that Stateright's template reads.
  * @typedef {object} Step
  * @property {string} action
- * @property {string} path
  * @property {string | undefined} state
  * @property {string | undefined} outcome
  * @property {string | undefined} svg
- * @property {boolean} isIgnored
  * @property {string} icons
  * @property {{ icon: string, summary: string, expectation: string, name: string }[]} properties
- * @property {Step[]} nextSteps
  * @property {() => Step[]} pathSteps
  * @property {(offset: number) => string} computeUriWithOffset
  */
@@ -28,20 +25,16 @@ export const fragmentWithOffset = (run, offset) => fragmentWith(run, { offset: o
 
 /**
  * @param {string} action
- * @param {number[] | null} numbers The run that ends with this step, unless the step is disabled.
  * @returns {Step}
  */
-function newStep(action, numbers) {
+function newStep(action) {
   return {
     action,
-    path: (numbers ?? []).map((number) => `/${number}`).join(""),
-    state: numbers ? " " : undefined,
+    state: " ",
     outcome: undefined,
     svg: undefined,
-    isIgnored: !numbers,
     icons: "",
     properties: [],
-    nextSteps: [],
     pathSteps: () => [],
     computeUriWithOffset: () => "",
   };
@@ -66,31 +59,16 @@ function markOf(run, subject, violation, at) {
 }
 
 /**
- * The actions that make progress come first, and those that a bound disables come last.
- * @param {State} state
- * @param {number[]} numbers The run that leads to `state`.
- */
-function choicesAfter(state, numbers) {
-  /** @param {Next} next */
-  const rank = (next) => (next.number == null ? 3 : !makesProgress(next) ? 2 : Number(next.intervention?.type === "drop"));
-  const offered = state.next.filter((next) => next.number != null || next.is_bounded).toSorted((one, other) => rank(one) - rank(other));
-  return offered.map((next) => newStep(next.words + remarkOn(next), next.number == null ? null : [...numbers, next.number]));
-}
-
-/**
  * The steps of a run. The first is Stateright's "Pre-init", whose choices are the initial states.
  * @param {Run} run
  * @param {import("./address.js").RunNumbers} numbers
  * @param {Subject} subject
  */
 export function stepsOf(run, numbers, subject) {
-  const first = { ...newStep("Pre-init", []), state: "No state selected" };
-  first.nextSteps = Array.from({ length: run.initial_states }, (_, start) => newStep(`Init ${start}`, [start]));
+  const first = { ...newStep("Pre-init"), state: "No state selected" };
   const violation = rankedViolations(run, subject, numbers.property).at(0);
   const steps = run.states.map((state, at) => {
-    const taken = numbers.numbers.slice(0, at + 1);
-    const step = newStep((state.action?.words ?? `Init ${taken[0]}`) + markOf(run, subject, violation, at), taken);
-    step.nextSteps = choicesAfter(state, taken);
+    const step = newStep((state.action?.words ?? `Init ${numbers.numbers[0]}`) + markOf(run, subject, violation, at));
     step.properties = state.claims.map(({ standing, words }, claim) =>
       ({ icon: STANDINGS[standing][0], summary: `${words}: `, expectation: "", name: subject.claims[claim].title }));
     step.icons = step.properties.map(({ icon }) => icon).join(" ");

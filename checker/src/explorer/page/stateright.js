@@ -3,18 +3,19 @@
 
 import { fragmentOfEvidence, fragmentWith, runOfFragment, selectionOf } from "./address.js";
 import { showCards } from "./cards.js";
-import { $, afterClick, attempt, complain, fill, h, newTickets, reveal, showLoading } from "./dom.js";
-import { explanationOf, isSafety, rankedViolations, showNotation, showQualifications } from "./findings.js";
+import { $, afterClick, attempt, complain, fill, h, newTickets, patch, reveal, showLoading } from "./dom.js";
+import { explanationOf, headlineOf, isSafety, mutantNotes, rankedViolations, showGuide, showNotation, showQualifications } from "./findings.js";
 import { pinNames } from "./lanes.js";
 import { showLogs } from "./logs.js";
 import { apiUrl, ask, fetchDiagram, fetchRun, nameModel, refuseAddress, runUrl, sharedStates, untilNextPoll } from "./source.js";
+import { showChoices, showInitialStates, showVerdicts } from "./stateright-lists.js";
 import { fragmentWithOffset, stepsOf } from "./stateright-steps.js";
 
 /** @typedef {import("./address.js").RunNumbers} RunNumbers */
 /** @typedef {import("./stateright-steps.js").Step} Step */
 
 const INITIAL = "#/steps/0";
-const DIAGRAM_WIDTH = 760;
+const DIAGRAM_WIDTH = 660;
 /** @type {Record<string, number>} The steps by which Stateright's keys move back. */
 const KEYS = { ArrowUp: 1, k: 1, ArrowDown: -1, j: -1 };
 
@@ -56,6 +57,7 @@ async function showAddress() {
       subject = await ask(apiUrl("subject", selection()));
       isConnected = true;
       showNotation(subject);
+      showSubject();
       await poll();
       if (!isLatest()) return;
     }
@@ -75,8 +77,8 @@ async function showAddress() {
     complain(null);
     document.querySelector("main")?.removeAttribute("hidden");
     showSelected();
+    showNext();
     revealStep();
-    document.querySelector(".main-flex-left > ul:last-child")?.scrollTo(0, 0);
   } catch (error) {
     if (isLatest()) refuse(error);
   }
@@ -95,6 +97,20 @@ function refuse(error) {
   showLoading(false);
   refuseAddress(error);
   document.querySelector("main")?.setAttribute("hidden", "");
+}
+
+function showSubject() {
+  const { model, instance, bounds, mutant } = subject.about;
+  fill($("about"), h("b", {}, mutant ? `${model}, mutant ${mutant.mutant}` : model), `: ${bounds || instance}`);
+  showGuide(subject, selection());
+}
+
+function showNext() {
+  if (!shown) return;
+  const at = selectedStep();
+  if (at < 0) showInitialStates(shown.run.initial_states);
+  else showChoices(shown.run.states[at], shown.numbers.numbers.slice(0, at + 1));
+  $("choices").scrollTo(0, 0);
 }
 
 function revealStep() {
@@ -135,10 +151,13 @@ function showSelected() {
 function showViolation() {
   if (!shown || !isShown()) return;
   const violation = rankedViolations(shown.run, subject, shown.numbers.property).at(0);
+  const [at, search] = [selectedStep(), latest?.search ?? null];
   const cycle = violation && !isSafety(subject.claims[violation.claim]) ? shown.run.cycle : null;
-  const isReached = violation && selectedStep() >= (cycle ?? violation.step);
-  fill($("violated"), isReached && `✗ This run violates “${subject.claims[violation.claim].title}”.`);
-  fill($("explanation"), isReached && explanationOf(violation, shown.numbers, latest?.search ?? null, subject));
+  const isReached = violation && at >= (cycle ?? violation.step);
+  const culprit = isReached && isSafety(subject.claims[violation.claim]) ? `Step ${violation.step} of this run` : "This run";
+  patch($("headline"), headlineOf(shown.run, shown.numbers, search, subject));
+  patch($("violated"), isReached && `✗ ${culprit} violates “${subject.claims[violation.claim].title}”.`);
+  patch($("explanation"), violation?.step === at && explanationOf(violation, shown.numbers, search, subject));
 }
 
 /** @param {number} at */
@@ -180,23 +199,8 @@ function moveBack(steps) {
 function showStatus() {
   const response = latest;
   if (!response) return;
-  /** @type {{ properties: { expectation: string, summary: string, name: string, discoveryPath?: string }[] }} */
-  const status = new (Reflect.get(window, "Status"))(response);
-  status.properties.forEach((property, place) => {
-    const claim = response.claims[place];
-    const reasons = response.search.verdicts[claim]?.holds === false ? [] : response.search.reasons[claim];
-    // A tick next to a run that never reaches the goal would mislead.
-    const isExempt = response.search.verdicts[claim]?.holds && shown?.run.states.at(-1)?.claims[claim].standing === "exempt";
-    const verdict = response.verdicts[place];
-    property.summary = isExempt ? `– Does not apply to this run. ${verdict.replace("✓ ", "Otherwise: ")}: ` : `${verdict}: `;
-    property.discoveryPath &&= fragmentOfEvidence(property.discoveryPath, claim).replace("#/steps/", "");
-    if (reasons.length) property.name += ` (${reasons.join("; ").replace(/\.$/, "")})`;
-  });
-  const isLiveness = (/** @type {{ expectation: string }} */ it) => Number(it.expectation === "Eventually");
-  status.properties.sort((one, other) => isLiveness(other) - isLiveness(one));
-  // The verdict names the kind, and "Eventually" would misstate a *leads to*.
-  for (const property of status.properties.filter(isLiveness)) property.expectation = "";
-  app().status(status);
+  showVerdicts(response, subject, shown?.run.states.at(-1));
+  patch($("mutant"), mutantNotes(response.search, subject));
   showQualifications(response.search, subject);
   showViolation();
 }
@@ -214,7 +218,6 @@ async function poll() {
   }
   await afterClick();
   if (!isLatest()) return;
-  // Showing an equal status again would take the focus from its link.
   if (JSON.stringify(latest) !== JSON.stringify(response)) {
     latest = response;
     showStatus();
@@ -223,12 +226,27 @@ async function poll() {
   untilNextPoll(response.is_running).then(() => (isLatest() ? poll() : undefined));
 }
 
+/** Puts the choices first, and replaces the lists that Stateright's script would rebuild on each update. */
+function arrangeLeftColumn() {
+  const column = /** @type {HTMLElement} */ (document.querySelector(".main-flex-left"));
+  const [status, statusList, properties, global, verdicts, path, steps, next, choices] = [...column.children];
+  for (const replaced of [statusList, global, choices]) replaced.remove();
+  const invitation = "Click a choice to take that step, or click an underlined property to see its run.";
+  column.prepend(next, h("p", { id: "invitation" }, invitation), h("div", { id: "choices", tabindex: -1 }), path, steps, properties);
+  verdicts.replaceWith(h("ul", { id: "verdicts", tabindex: -1 }), h("div", { id: "qualifications" }));
+  status.querySelector("h2")?.after(h("span", { id: "status" }));
+  status.classList.add("status");
+  column.append(status);
+}
+
 function addElements() {
-  const parts = ["violated", "explanation", "events", "logs", "panels", "surroundings", "notation"];
+  arrangeLeftColumn();
+  const parts = ["headline", "violated", "explanation", "events", "logs", "panels", "surroundings", "notation"];
   diagramBox().before(h("div", { id: "current", hidden: true }, parts.map((id) => h("div", { id, class: id === "notation" && "why" }))));
+  document.querySelector(".main-flex-right")?.prepend(h("div", { id: "subject" }, h("p", { id: "about" }), h("div", { id: "mutant" })));
+  document.querySelector(".header-links-container")?.prepend(h("a", { id: "guide", target: "_blank", hidden: true }, "Guide to this model"));
   document.querySelector("header")?.append(h("p", { id: "loading", role: "status", hidden: true }, "Loading …"));
   document.querySelector("header")?.after(h("p", { id: "error", role: "alert", hidden: true }));
-  document.querySelector("h3 + ul")?.after(h("div", { id: "qualifications" }));
   document.head.append(h("link", { rel: "icon", href: "data:," }));
   document.querySelector("h1 a")?.setAttribute("href", INITIAL);
   // The diagram counts only the steps after "Init".

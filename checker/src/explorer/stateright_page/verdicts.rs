@@ -126,7 +126,7 @@ impl Verdicts<'_> {
         let undecided = self.listed().filter(|it| it.verdict.is_none()).count();
         // The page opens the run of the property that a mutant should violate, or else that of a bug.
         let opened = self.listed().find(|it| match search.claim {
-            Some(claim) => it.claim == claim,
+            Some(claim) => it.claim == claim && it.verdict.is_some_and(|it| !it.holds),
             None => it.is_unexpected_violation() && it.run().is_some(),
         });
         json!({

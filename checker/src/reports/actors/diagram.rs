@@ -6,7 +6,7 @@ use itertools::Itertools;
 
 use super::reading::{Action, Envelope, Network, ReadRun, State, actor_name};
 use crate::reports::sequence::{
-    Beat, End, Flight, Line, LineKind, Mark, Outage, Sequence, TurningPoint,
+    Beat, End, Flight, Line, LineKind, Mark, Outage, Sequence, Span, TurningPoint,
 };
 use crate::reports::times::milliseconds;
 
@@ -23,6 +23,8 @@ struct Builder<'a> {
     names: &'a [String],
     sequence: Sequence,
     in_flight: Vec<Sending>,
+    /// See [`State::clients`]. Their messages are drawn as operations.
+    clients: Option<usize>,
 }
 
 /// Builds the sequence diagram of `run`. The model must have at least one actor.
@@ -34,10 +36,20 @@ pub(super) fn sequence(names: &[String], run: &ReadRun) -> Sequence {
             beats: Vec::new(),
             flights: Vec::new(),
             outages: Vec::new(),
+            spans: Vec::new(),
         },
         in_flight: Vec::new(),
+        // A run that ends without its history does not know all operations.
+        clients: run
+            .steps
+            .last()
+            .map_or(&run.initial, |(_, last)| last)
+            .clients,
     };
     for sent in run.initial.in_flight.chunk_by(|a, b| a.from == b.from) {
+        if builder.is_of_clients(&sent[0]) {
+            continue;
+        }
         builder.begin_beat(0).lane = builder.lane_of(&sent[0]).into();
         builder.send(sent.to_vec());
     }
@@ -89,6 +101,11 @@ impl Builder<'_> {
 
     fn has_lane(&self, id: usize) -> bool {
         id < self.sequence.lanes.len()
+    }
+
+    /// Whether a message is a request of [`Builder::clients`], or a response.
+    fn is_of_clients(&self, envelope: &Envelope) -> bool {
+        (self.clients).is_some_and(|clients| envelope.from.max(envelope.to) >= clients)
     }
 
     /// Chooses the lifeline beside which a message's text appears. This is normally the sender's
@@ -144,6 +161,7 @@ impl Builder<'_> {
             self.begin_beat(number).lane = Some(request.from);
             self.send(vec![request.clone()]);
         }
+        self.invoke(number, lane, before, next);
         let beat = self.begin_beat(number);
         (beat.lane, beat.mark) = (Some(lane), mark);
         let kind = mark.map_or(LineKind::Lost, LineKind::Heading);
@@ -185,6 +203,58 @@ impl Builder<'_> {
             | Action::Wait => {}
         }
         self.send(before.sent(action, next));
+        self.respond(number, lane, next);
+    }
+
+    /// Begins the operation whose request the process of `lane` takes in the next beat.
+    fn invoke(&mut self, number: usize, lane: usize, before: &State, next: &State) {
+        let Some(clients) = self.clients else { return };
+        for operation in next.operations.iter().skip(before.operations.len()) {
+            let text = format!("client {} begins", operation.client);
+            let from = self.beat_of_clients(number, clients, text.clone());
+            self.sequence.spans.push(Span {
+                lane: clients,
+                column: operation.client,
+                from,
+                to: None,
+            });
+            self.sequence.flights.push(Flight {
+                from: clients,
+                to: lane,
+                sent: from,
+                end: End::Delivered(from + 1),
+                text,
+            });
+        }
+    }
+
+    /// Ends the operations that the process of `lane` has answered in the last beat.
+    fn respond(&mut self, number: usize, lane: usize, next: &State) {
+        let Some(clients) = self.clients else { return };
+        let sent = self.now();
+        for (index, operation) in next.operations.iter().enumerate() {
+            if !operation.has_returned || self.sequence.spans[index].to.is_some() {
+                continue;
+            }
+            let text = format!("done: {}", operation.words);
+            let to = self.beat_of_clients(number, clients, text.clone());
+            self.sequence.spans[index].to = Some(to);
+            self.sequence.flights.push(Flight {
+                from: lane,
+                to: clients,
+                sent,
+                end: End::Delivered(to),
+                text,
+            });
+        }
+    }
+
+    fn beat_of_clients(&mut self, number: usize, clients: usize, text: String) -> usize {
+        let beat = self.begin_beat(number);
+        beat.lane = Some(clients);
+        let kind = LineKind::Heading(Mark::Delivery);
+        beat.lines.push(Line { kind, text });
+        self.now()
     }
 
     /// Marks the point in the diagram at which the network becomes synchronous. Also labels the
@@ -210,7 +280,8 @@ impl Builder<'_> {
         }
     }
 
-    fn send(&mut self, envelopes: Vec<Envelope>) {
+    fn send(&mut self, mut envelopes: Vec<Envelope>) {
+        envelopes.retain(|envelope| !self.is_of_clients(envelope));
         let beat = self.now();
         self.in_flight
             .extend(envelopes.into_iter().map(|envelope| Sending {

@@ -10,7 +10,7 @@ use stateright::Model;
 
 use crate::properties::validate::steps;
 use crate::properties::{Checkable, Run};
-use crate::reports::shown::{Fact, Scope};
+use crate::reports::shown::{Fact, Operation, Scope};
 use crate::reports::words::words;
 use crate::search::actors::Expiry;
 
@@ -119,6 +119,10 @@ pub struct State {
     pub first_client: usize,
     /// The model's history variable, or `None` if it is `()`.
     pub history: Option<Text>,
+    /// The id of the clients, if their operations begin only when a process takes the request.
+    pub clients: Option<usize>,
+    /// The operations that those clients have invoked, in order.
+    pub operations: Vec<Operation>,
 }
 
 /// An `ActorModelAction`.
@@ -225,6 +229,8 @@ impl State {
             undeliverable: Vec::new(),
             first_client: usize::MAX,
             history: history.map(Text::of),
+            clients: None,
+            operations: Vec::new(),
         }
     }
 

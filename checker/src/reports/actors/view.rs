@@ -16,8 +16,8 @@ use crate::reports::facts;
 use crate::reports::report::{RunReport, StepReport};
 use crate::reports::run::BECOMES;
 use crate::reports::shown::{
-    ActionKind, Colours, Fact, InFlight, Intervention, Panel, Scene, Scope, ShownAction, Shows,
-    Value,
+    ActionKind, Colours, Fact, InFlight, Intervention, Operation, Panel, Scene, Scope, ShownAction,
+    Shows, Value,
 };
 use crate::reports::times::milliseconds;
 use crate::search::actors::erased::{self, ActorsState, Synchrony};
@@ -42,17 +42,24 @@ pub const CRASHED_MEMORY: &str = "The property sees the state that";
 pub struct OwnViews {
     pub actor: Option<Arc<ActorFacts>>,
     pub history: Option<Arc<HistoryPhrases>>,
+    /// The id of the clients, and their operations in a history.
+    pub operations: Option<(Id, Arc<HistoryOperations>)>,
 }
 
 /// Receives an actor's id, its state unless it is down, and its storage.
 type ActorFacts = dyn Fn(Id, Option<&ErasedState>, Option<&ErasedState>) -> Vec<Fact> + Send + Sync;
 type HistoryPhrases = dyn Fn(&ErasedState) -> Vec<String> + Send + Sync;
+type HistoryOperations = dyn Fn(&ErasedState) -> Vec<Operation> + Send + Sync;
 
 impl OwnViews {
     fn read(&self, actors: &ActorsState) -> State {
         let mut read = State::read(actors);
         if let Some(phrases) = &self.history {
             read.history = Some(Text::set_of(&phrases(&actors.history)));
+        }
+        if let Some((clients, operations)) = &self.operations {
+            read.clients = Some(usize::from(*clients));
+            read.operations = operations(&actors.history);
         }
         if let Some(facts) = &self.actor {
             for (id, actor) in read.actors.iter_mut().enumerate() {
@@ -65,7 +72,10 @@ impl OwnViews {
 
     fn read_phased(&self, model: &Synchrony, state: &erased::State) -> State {
         let mut read = self.read(&state.actors);
-        read.history.take_if(|_| !state.has_history);
+        if !state.has_history {
+            read.history = None;
+            read.clients = None;
+        }
         for (id, timer, times) in model.expiries(state) {
             let actor = &mut read.actors[usize::from(id)];
             actor.expiries.push((Text::read(timer), times));
@@ -631,10 +641,10 @@ impl<M: Checkable> Shows<M> for ActorView<M> {
             Action::Drop(envelope) => Some(Intervention::Drop(in_flight(&envelope))),
             Action::Crash(_) => Some(Intervention::Crash),
             Action::Recover(_) => Some(Intervention::Recover),
+            Action::Stabilise(..) => Some(Intervention::Stabilise),
             Action::Timeout(..)
             | Action::HeldBack(..)
             | Action::Choose(..)
-            | Action::Stabilise(..)
             | Action::Partition(_)
             | Action::EndDuplicates
             | Action::Wait => None,

@@ -9,7 +9,7 @@ use crate::reports::shown::Colours;
 use crate::reports::svg::{Svg, wrapped};
 
 use super::style::style;
-use super::{Beat, End, Flight, Line, LineKind, Mark, Sequence, TurningPoint};
+use super::{Beat, End, Flight, Line, LineKind, Mark, Sequence, Span, TurningPoint};
 
 type Point = (i32, i32);
 
@@ -193,6 +193,9 @@ impl Sequence {
             draw_ground(&mut svg, &layout, beat, *band);
         }
         self.draw_lanes(&mut svg, &layout);
+        for span in &self.spans {
+            draw_span(&mut svg, &layout, span);
+        }
         for flight in &self.flights {
             draw_flight(&mut svg, &layout, flight);
         }
@@ -234,6 +237,27 @@ fn draw_ground(svg: &mut Svg, layout: &Layout<'_>, beat: &Beat, band: Band) {
             ("y", &(band.top - GAP / 2)),
             ("width", &layout.width),
             ("height", &(band.bottom - band.top + GAP)),
+        ],
+    );
+}
+
+/// Draws an operation as a bar on the side of its lane that has no text.
+fn draw_span(svg: &mut Svg, layout: &Layout<'_>, span: &Span) {
+    let side = if layout.is_left(span.lane) { 1 } else { -1 };
+    let column = i32::try_from(span.column).expect("few clients");
+    let top = layout.bands[span.from].top;
+    let bottom = span
+        .to
+        .map_or(layout.bottom, |beat| layout.bands[beat].bottom);
+    svg.leaf(
+        "rect",
+        &[
+            ("class", &"quorate-operation"),
+            ("x", &(layout.lanes[span.lane] - 3 + side * 8 * column)),
+            ("y", &top),
+            ("width", &6),
+            ("height", &(bottom - top)),
+            ("rx", &2),
         ],
     );
 }

@@ -19,6 +19,7 @@ pub struct Sequence {
     pub beats: Vec<Beat>,
     pub flights: Vec<Flight>,
     pub outages: Vec<Outage>,
+    pub spans: Vec<Span>,
 }
 
 /// One row of the diagram. A row shows the events of one process at one moment.
@@ -103,6 +104,17 @@ pub struct Outage {
     pub lane: usize,
     pub from: usize,
     /// The diagram row in which the process recovered, or `None` if it stayed down.
+    pub to: Option<usize>,
+}
+
+/// An operation of a client, from its invocation to its response.
+#[derive(Debug)]
+pub struct Span {
+    pub lane: usize,
+    /// The operations of different clients stand side by side.
+    pub column: usize,
+    pub from: usize,
+    /// The diagram row of the response, or `None` if there is none.
     pub to: Option<usize>,
 }
 

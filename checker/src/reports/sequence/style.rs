@@ -36,6 +36,7 @@ const STYLE: &str = "
 .quorate-diagram .quorate-lane { stroke: $lane; stroke-width: 2; }
 .quorate-diagram .quorate-down { stroke: $crash; stroke-width: 1.5; stroke-dasharray: 2 6; }
 .quorate-diagram .quorate-activity { fill: $lane; }
+.quorate-diagram .quorate-operation { fill: $recovery; }
 .quorate-diagram .quorate-message { stroke: $message; stroke-width: 1.5; }
 .quorate-diagram .quorate-head { fill: $message; stroke: none; }
 .quorate-diagram .quorate-drop { stroke: $lost; stroke-width: 1.5; stroke-dasharray: 5 4; }

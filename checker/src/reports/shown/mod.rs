@@ -15,7 +15,7 @@ use crate::properties::{Property, Run};
 
 mod scene;
 
-pub use scene::{InFlight, Intervention, Link, Scene};
+pub use scene::{InFlight, Intervention, Link, Operation, Scene};
 
 /// Shows states, actions and runs of a model.
 pub trait Shows<M: Model<State: Debug, Action: Debug>>: Send + Sync + 'static {

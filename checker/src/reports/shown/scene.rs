@@ -67,4 +67,17 @@ pub enum Intervention {
     },
     /// The partition heals.
     Heal,
+    /// The faults end.
+    Stabilise,
+}
+
+/// An operation that a client has invoked.
+#[doc(hidden)]
+#[derive(Clone, Debug)]
+pub struct Operation {
+    /// The client's number, from 0.
+    pub client: usize,
+    /// The request, and the response once there is one.
+    pub words: String,
+    pub has_returned: bool,
 }

@@ -49,6 +49,7 @@ pub fn presentation(heading: &'static str, size: &'static str) -> Presentation {
     presentation.heading = Some(heading);
     presentation.size = Some(size);
     presentation.frame = FRAME;
+    presentation.guides = Some(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/guide"));
     // `describe` has the words for the bounds.
     presentation.bounds = |_| String::new();
     presentation

@@ -35,7 +35,7 @@ pub(super) fn with_explanations(
         .show_history(|chosen| {
             chosen
                 .iter()
-                .map(|it| format!("{it:?} was chosen"))
+                .map(|it| format!("{it:?} was learned"))
                 .collect()
         })
         .describe_history(conflicts)

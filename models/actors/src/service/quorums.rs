@@ -248,7 +248,7 @@ impl Missing {
             Decision::CommitOfMembership => ("has committed a membership".to_owned(), "stored it"),
             Decision::EndOfJointMembership => (
                 "has switched to the new voters".to_owned(),
-                "stored the joint membership",
+                "stored any entry of this change",
             ),
         };
         let numbers = |set: ProcessSet| set.iter().map(|id| id.index() + 1).join(", ");

@@ -47,6 +47,7 @@ pub(crate) fn new(
     let mut presentation = Presentation::default();
     (presentation.titles, presentation.reasons) = titles.texts();
     presentation.parameter_groups = groups.map(|it| (it.0.heading(), it.1)).collect();
+    presentation.guides = Some(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/guide"));
     presentation.headline_instances = instances.split_whitespace().collect();
     presentation
 }

@@ -3,7 +3,7 @@
 use itertools::Itertools;
 use quorate::mutant::Mutated;
 use quorate::protocol::{ProcessId, Protocol};
-use quorate_checker::shown::Fact;
+use quorate_checker::shown::{Fact, Operation};
 use quorate_checker::{ModelCheck, Running};
 use stateright::actor::Id;
 
@@ -29,6 +29,7 @@ pub(super) fn with_explanations<P: Replicated>(
         .actor_names(names)
         .show_actors(move |id, state, _| state.map_or_else(Vec::new, |it| facts(&own, id, it)))
         .show_history(History::phrases)
+        .show_operations(Id::from(protocol.processes()), invoked)
         .describe_history(operations)
 }
 
@@ -71,6 +72,15 @@ fn facts<P: Replicated>(protocol: &P, id: Id, state: &State<P>) -> Vec<Fact> {
         );
     }
     facts
+}
+
+fn invoked(history: &History) -> Vec<Operation> {
+    let operations = history.operations().iter().map(|operation| Operation {
+        client: operation.session as usize,
+        words: phrase(operation),
+        has_returned: operation.response.is_some(),
+    });
+    operations.collect()
 }
 
 /// Lists the operations. Each names the latest operation of another client that precedes it.

@@ -181,7 +181,7 @@ impl Debug for Access {
 
 impl Debug for Choose {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "the workload {}", self.0)
+        write!(f, "Workload({})", self.0.words())
     }
 }
 

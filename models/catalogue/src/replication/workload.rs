@@ -59,6 +59,22 @@ impl Action {
     }
 }
 
+impl Workload {
+    /// Such as "client 0 at process 0 writes x = 1 and then reads y; client 1 at process 1 reads x".
+    pub(crate) fn words(&self) -> String {
+        let mut clients = self.0.iter().enumerate().map(|(number, client)| {
+            let operations = client.operations.iter();
+            let operations = operations.map(|(key, action)| action.words(*key));
+            let process = client.process.0;
+            format!(
+                "client {number} at process {process} {}",
+                operations.format(" and then ")
+            )
+        });
+        clients.join("; ")
+    }
+}
+
 impl FromStr for Workload {
     type Err = String;
 

@@ -3,7 +3,7 @@
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-use quorate_command::load::{Measured, Sample, Summary};
+use quorate_command::load::{Access, Measured, Sample, Summary};
 use serde::{Deserialize, Serialize, Serializer};
 
 use super::message_delays;
@@ -160,10 +160,13 @@ impl Row {
         }
     }
 
-    /// The figures, with the target's title as the name of the system.
+    /// The figures for a plot, which names the target and marks a read that asks no other node.
     pub(super) fn titled(&self) -> Summary {
         let mut summary = self.summary.clone();
         summary.median.system = self.title.to_owned();
+        if self.message_delays == Some(0) && Access::of(&summary.median) == Access::Reads {
+            summary.median.work.insert_str(0, "local ");
+        }
         summary
     }
 

@@ -94,7 +94,7 @@ fn figures(arguments: &Arguments, results: &Results) -> Section {
             }),
             short(median.p50_milliseconds),
             short(median.p99_milliseconds),
-            short(median.p999_milliseconds),
+            cell(range.is_none().then_some(median.p999_milliseconds), short),
             short(row.summary.longest_milliseconds),
         ]
     };

@@ -106,6 +106,7 @@ impl Target {
     pub(super) fn label(&self) -> String {
         match self.sweep.zip(self.swept_value()) {
             Some((sweep, value)) => format!("{}, {}", self.title, sweep.in_words(value)),
+            None if self.sweep.is_some() => format!("{}, no values", self.title),
             None => self.title.to_owned(),
         }
     }

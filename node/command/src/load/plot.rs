@@ -237,7 +237,7 @@ fn draw_panel(area: &Area<'_>, lines: &[Line<'_>]) -> Drawn {
         .label_style(("sans-serif", 16))
         .x_label_formatter(&label)
         .y_label_formatter(&label)
-        .x_desc("operations per second")
+        .x_desc("operations per second (log scale)")
         .y_desc("latency in ms: median (solid), 99th percentile (dashed)")
         .draw()?;
     for line in lines {

@@ -74,7 +74,7 @@ impl Picture<'_> {
         for (area, row) in areas.iter().zip(&self.rows) {
             let (name, rest) = area.split_horizontally(NAME);
             let (charts, remarks) = rest.split_horizontally(charts_width);
-            lines(&name, wrap(row.title, 16))?;
+            lines(&name, wrap(row.title, 17))?;
             for (area, slots) in charts
                 .split_evenly((1, row.charts.len()))
                 .iter()

@@ -19,11 +19,11 @@ struct Figure {
 
 const FIGURES: [Figure; 2] = [
     Figure {
-        caption: "operations per second",
+        caption: "operations per second (log scale)",
         of: |it| it.ranges.operations_per_second_range,
     },
     Figure {
-        caption: "median latency in ms",
+        caption: "median latency in ms (log scale)",
         of: |it| it.ranges.p50_milliseconds_range,
     },
 ];

@@ -197,6 +197,19 @@ impl<S: 'static, H: 'static> Witness<S, H> {
         Self(self.0.each_pair(view, move |one, other| !holds(one, other)))
     }
 
+    /// Looks for a state in which `holds(views, history)` is true, where `views` has `view(actor)`
+    /// for all actors.
+    pub fn jointly<V: Debug + Hash + PartialEq + Send + Sync + 'static>(
+        self,
+        view: impl Fn(&S) -> V + Send + Sync + 'static,
+        holds: impl Fn(&[&V], &H) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        Self(
+            self.0
+                .jointly(view, move |all, history| !holds(all, history)),
+        )
+    }
+
     /// Looks for a state in which every actor satisfies `holds`.
     pub fn all_actors(mut self, holds: impl Fn(&S) -> bool + Send + Sync + 'static) -> Self {
         let view = reader(move |state| ErasedState::new(holds(state)));

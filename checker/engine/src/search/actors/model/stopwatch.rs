@@ -7,6 +7,7 @@ use stateright::actor::Id;
 use super::clocks::Stopwatch;
 use super::span::Ticks;
 use super::{PartialSynchrony, PhasedAction, State, crashed, running};
+use crate::search::actors::Measured;
 use crate::search::actors::ages::Ages;
 use crate::search::actors::model::types::{Action, CheckableActor, History};
 
@@ -80,9 +81,20 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
 
     #[doc(hidden)]
     pub fn is_overdue(&self, state: &State<A, H>, property: &str) -> bool {
-        let liveness = self.liveness.iter().find(|it| it.name == property);
-        let deadline = liveness.and_then(|it| it.deadline);
-        deadline.is_some() && self.waited(state, property) > deadline
+        self.overdue(state, property).is_some()
+    }
+
+    /// The wait by which the run to `state` has missed the deadline of `property`, and that deadline.
+    #[doc(hidden)]
+    pub fn overdue(&self, state: &State<A, H>, property: &str) -> Option<(Measured, Duration)> {
+        let liveness = self.liveness.iter().find(|it| it.name == property)?;
+        let deadline = liveness.deadline?;
+        let measured = Measured {
+            name: liveness.name,
+            has_trigger: liveness.trigger.is_some(),
+            time: self.waited(state, property),
+        };
+        (measured.time > Some(deadline)).then_some((measured, deadline))
     }
 
     /// When `action` occurs, measured from the start of its phase. Returns `None` for an action that

@@ -277,11 +277,9 @@ impl Conclusions<'_> {
         let mut run = run.map(|run| first_witness(model, property, run));
         if let Some(finite) = run.as_mut().filter(|it| it.cycle.is_none())
             && let Some(steps) = { finite.states().position(|it| model.is_overdue(it, name)) }
-            && let Some(index) = model.liveness.iter().position(|it| it.name == name)
         {
             finite.steps.truncate(steps);
-            let measured = self.measured(index, model.waited(finite.last(), name));
-            (self.facts.late).extend(model.liveness[index].deadline.map(|it| (measured, it)));
+            self.facts.late.extend(model.overdue(finite.last(), name));
             return Ok(run);
         }
         let may_need_loss =
