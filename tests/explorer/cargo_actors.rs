@@ -103,7 +103,8 @@ const VISIBLE_CELLS: &str = "
     const isOnTop = (cell, x, y) => cell.contains(document.elementFromPoint(x, y));
     const isVisible = (cell) => {
         const { left, right, top, bottom } = cell.getBoundingClientRect();
-        return isOnTop(cell, left + 4, top + 4) && isOnTop(cell, right - 4, bottom - 4);
+        const isInColumn = left === cell.closest('table').rows[0].cells[cell.cellIndex].getBoundingClientRect().left;
+        return isInColumn && isOnTop(cell, left + 4, top + 4) && isOnTop(cell, right - 4, bottom - 4);
     };
     const [head, ...rows] = document.querySelectorAll('#logs tr');
     const columns = [...head.cells].findIndex((cell) => cell.innerText === 'commit');

@@ -31,7 +31,7 @@ export function remarkOn(next) {
 export const stabilises = (next) => next.intervention?.type === "stabilise";
 
 export const stabilisationNote = () => h("p", { class: "why stabilisation" },
-  "When the system stabilises, the faults end: nothing more is lost or crashes, and timers fire on time. Liveness is judged from then on.");
+  "When the system stabilises, the faults end: no further process crashes, no later message is lost, and timers fire on time. Liveness is judged from then on.");
 
 /** @param {Property} property */
 export const isReachability = (property) => property.kind === "sometimes" || property.kind === "some step";

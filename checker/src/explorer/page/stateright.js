@@ -235,7 +235,7 @@ function arrangeLeftColumn() {
   column.prepend(next, h("p", { id: "invitation" }, invitation), h("div", { id: "choices", tabindex: -1 }), path, steps, properties);
   verdicts.replaceWith(h("ul", { id: "verdicts", tabindex: -1 }), h("div", { id: "qualifications" }));
   status.querySelector("h2")?.after(h("span", { id: "status" }));
-  status.classList.add("status");
+  status.id = "status-row";
   column.append(status);
 }
 
