@@ -2,7 +2,6 @@
 
 use itertools::Itertools;
 use quorate_checker::Settings;
-use quorate_checker::entry::Selection;
 use quorate_checker::explorer::{ModelView, RunNumbers, ShownRun};
 use quorate_checker::report::Outcome;
 use quorate_checker::shown::{Colours, Panel};
@@ -19,8 +18,9 @@ fn each_tour_walks_through_runs_that_the_models_have() {
         for tour in entry.tours() {
             let stops = tour.stops(entry).unwrap_or_else(|error| panic!("{error}"));
             assert!(stops.len() > 1, "{}: {} places", tour.title, stops.len());
-            for stop in stops.iter().filter(|stop| stop.run.contains("cycle")) {
-                let selection = Selection::of_query(&stop.subject).unwrap();
+            if let Some(cyclic) = tour.runs.iter().find(|run| run.cycle.is_some()) {
+                let selection = entry.selection().in_instance(cyclic.instance.unwrap());
+                let stop = stops.iter().find(|it| it.run.contains("cycle")).unwrap();
                 let opened = entry.open(&selection).unwrap();
                 let run = opened.exhibit.run(&stop.run.parse().unwrap()).unwrap();
                 assert!(!run.violations.is_empty(), "the cycle is unfair: {stop:?}");
