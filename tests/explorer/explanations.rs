@@ -10,7 +10,7 @@ use serde_json::json;
 
 use super::browser::Result;
 use super::front::{QUORATE, STATERIGHT, wait_for_step};
-use super::page::FIGURE_8;
+use super::page::{FIGURE_8, query_of};
 use super::{Page, Test};
 
 pub const TESTS: &[(&str, Test)] = &[
@@ -160,7 +160,7 @@ async fn explains_limits(page: &Page) -> Result {
             if names.is_empty() {
                 continue;
             }
-            let query = format!("?model={}&instance={}", entry.name(), listed.instance);
+            let query = query_of(entry.name(), listed.instance);
             let all = limits(*entry, listed.instance, &names)?;
             assert!(!all.is_empty(), "{query} has no counterexample");
             compare(page, &query, &all).await?;

@@ -371,12 +371,17 @@ async fn has_room(page: &Page, shown: &str) -> Result {
     Ok(())
 }
 
+/// The query that selects an instance. A plus sign in its name would stand for a space.
+pub fn query_of(model: &str, instance: &str) -> String {
+    format!("?model={model}&instance={}", instance.replace('+', "%2B"))
+}
+
 async fn all_fit(page: &Page) -> Result {
     page.browser.resize(1366, 800, Scheme::Light).await?;
     for entry in MODELS {
         for listed in entry.instances() {
-            let (model, instance) = (entry.name(), listed.instance);
-            let run = format!("?model={model}&instance={instance}#/steps/0/0/0");
+            let query = query_of(entry.name(), listed.instance);
+            let run = format!("{query}#/steps/0/0/0");
             page.show(&run).await?;
             page.wait_for_step(2, 2).await?;
             is_readable(page, &run).await?;
