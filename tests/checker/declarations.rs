@@ -18,7 +18,7 @@ pub use model::heads;
 use program::phased;
 
 /// These build or start a check, or only say where its output goes.
-const NO_DECLARATIONS: &str = "show_actors show_history describe_run \
+const NO_DECLARATIONS: &str = "show_actors show_history show_operations describe_run \
     new erased actors main main_with_args check assert_properties sample \
     for_stateright assert_with_stateright assert_liveness_with_stateright hosted \
     with_disks with_own_disks with_timer_bounds guarded guarded_quotient has_property model counting trivial_before_stabilisation \

@@ -186,7 +186,7 @@ fn the_explorer_says_that_a_state_violates_an_invariant_before_any_search() {
     }
     last_step.assert_contains("✗ always: a commit needs every Yes (false here)");
     // Stateright's own panel for a state would say "Safety holds".
-    last_step.assert_contains("display: none");
+    last_step.assert_contains("app.showCurrentStateProperties(false)");
 }
 
 #[test]
