@@ -210,7 +210,7 @@ impl Scenario {
 /// Of so many different decrees, one after another, over and over.
 const DECREES: u64 = 1_000;
 
-/// Counts what time does not change, and compares it with the table of docs/comparing/benchmarks.md.
+/// Counts what time does not change, and compares it with the table in `decrees.md`.
 fn count(scenario: &Scenario) {
     let decided = (0..DECREES).map(|number| scenario.decree(number, |value| value).decide());
     let sent = |decree: &Decree<_>| decree.delivered + decree.cluster.in_flight.len();
@@ -235,10 +235,10 @@ fn count(scenario: &Scenario) {
         "| {} | {delays:.2} ({most}) | {messages:.1} |",
         scenario.name
     );
-    let mut lines = include_str!("../../docs/comparing/benchmarks.md").lines();
+    let mut lines = include_str!("decrees.md").lines();
     assert!(
         lines.any(|line| line.starts_with(&row)),
-        "the Paxos table in docs/comparing/benchmarks.md has no row that begins with: {row}"
+        "benches/protocol/decrees.md has no row that begins with: {row}"
     );
 }
 

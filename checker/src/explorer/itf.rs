@@ -2,6 +2,19 @@
 //!
 //! Each panel of the Explorer, such as a process, becomes an ITF variable. The values in the panel
 //! become the fields of that variable.
+//!
+//! An infinite run ends in a cycle, which four fields describe:
+//!
+//! * `loop`: the index at which the run continues after the trace's last state.
+//! * `#meta.cycle-start`: the index of the cycle's first state.
+//! * `#meta.cycle-description`: an explanation of the cycle.
+//! * `#meta.cycle`: one of the following kinds.
+//!
+//! | `cycle` | meaning | `loop` |
+//! | --- | --- | --- |
+//! | `exact` | The last state equals the cycle's first state. | the cycle's second state |
+//! | `stuttering` | The run stays in its last state, and takes no further action. | the last state |
+//! | `renamed` | The last state equals the cycle's first state only up to renumbered terms or ballots, or permuted processes. The trace is a finite prefix of the run. | none |
 
 use itertools::Itertools;
 use serde_json::{Map, Value as Json, json};

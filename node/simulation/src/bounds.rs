@@ -1,4 +1,7 @@
 //! The times within which a healthy cluster must act. They follow from the settings of a run.
+//!
+//! Outside the drill for lasting latencies, the limits of elections allow repeated split votes, for at
+//! most one false alarm in a million.
 
 use std::time::Duration;
 

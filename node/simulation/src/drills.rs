@@ -4,6 +4,10 @@
 //! `overload` require 640 clients on congested links to reach more than half the throughput of 32.
 //! In those of `raft::slow_links`, a link may carry 1.5 times the bytes that its receiver may lack,
 //! plus heartbeats.
+//!
+//! Others check failover times, reconnection after long outages, service with nearly full disks, moved
+//! leaders, evicted or stalled connections, and clients whose host vanishes. With lasting latencies, a
+//! bare majority must elect seven leaders, and keep the last under load.
 
 use bytes::Bytes;
 use quorate::timing::transmission;

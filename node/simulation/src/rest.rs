@@ -1,6 +1,11 @@
 //! Checks that a healed cluster responds promptly, and that nothing is left once its clients stop.
 //!
 //! No node is restarted for this, because a restart would reset its leaks and stuck jobs.
+//!
+//! Each node's buffers, timers, waiting requests and obsolete data on disk must return to their idle
+//! levels. An idle node must write nothing, and send only heartbeats and the occasional probe of a
+//! connection. Obsolete data may remain after a disk error, and a follower of Multi-Paxos may keep
+//! votes of old ballots in slots beyond the end of the leader's log.
 
 use std::fmt::{self, Display};
 use std::time::Duration;

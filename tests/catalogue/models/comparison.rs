@@ -147,7 +147,7 @@ fn the_model_and_the_benchmark_count_a_decree_alike() {
     {
         let row = format!("| {name} | {delays}.00 ({delays}) | {messages}.0 |");
         assert!(
-            include_str!("../../../docs/comparing/benchmarks.md").contains(&row),
+            include_str!("../../../benches/protocol/decrees.md").contains(&row),
             "{row}"
         );
     }

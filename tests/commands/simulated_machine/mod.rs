@@ -1,4 +1,10 @@
 //! An application's state machine in the simulation, with commands and replies of megabytes.
+//!
+//! The tests check linearizability, at-most-once application and recovery on both logs, but neither
+//! replace members nor damage disks. Some runs have bursts of one fault, and crowds of requests whose
+//! replies overflow a client's queue. Their links and disks are fast, so a response must come within
+//! five election timeouts whenever no fault is in effect. That counts the back-off that a node has
+//! reached, and adds about 2 s to reconnect.
 
 use std::collections::BTreeSet;
 use std::ops::Range;

@@ -3,6 +3,10 @@
 //! The rounds of a run show its noise, which Welch's t-test on their logarithms allows for. They
 //! cannot show drift, which shifts a whole run. The test therefore asks whether the change exceeds
 //! a margin, and not whether it exceeds zero. Only times have an allowance for drift.
+//!
+//! The tolerance of a time is the product of three factors: the test's confidence interval, the
+//! larger of the measured changes in the speed of the disk and of the processors, and
+//! [`UNSEEN_DRIFT`]. All verdicts of a run share one error probability, by Bonferroni's correction.
 
 use std::f64::consts::FRAC_PI_2;
 

@@ -19,10 +19,16 @@ pub enum Beginning {
     /// In the initial state, with fresh timers
     Start,
     /// After a random walk with partitions, losses, restarts and early timeouts
+    ///
+    /// The walk has up to 4,000 steps. Only `simulate` shrinks its run.
     Faults,
     /// When actors crash after the system has reached its goal
+    ///
+    /// A set that breaks the goal is preferred. A property's client starts at that moment.
     Failover,
     /// When actors crash after a random number of steps from the start
+    ///
+    /// That number is usually below 1,024.
     Crashes,
 }
 

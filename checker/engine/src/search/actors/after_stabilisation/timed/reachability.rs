@@ -5,7 +5,7 @@
 //!
 //! This is a reachability question, so the search can skip a zone that is included in another.
 //! Without that shortcut, two timers that drift apart slowly would need a zone for each difference
-//! between their clocks.
+//! between their clocks. The search also tries the convex hull of many zones.
 //!
 //! The search also checks safety in the states that it visits. If there is no liveness goal, every
 //! node is settled, and no search for cycles has to follow.

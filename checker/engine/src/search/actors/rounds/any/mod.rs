@@ -1,6 +1,6 @@
 //! Extends the search by rounds to any number of rounds, by replacing a start's rounds with their
 //! ranks. It assumes that the model only compares rounds, and creates a round only to enter it.
-//! `docs/evidence/reductions.md` says how that assumption is tested, and what the tests miss.
+//! `numberings` tests that assumption, and `docs/evidence/reductions.md` says what the tests miss.
 //!
 //! * The round under search is one fixed high number. Each start is searched once for each residue
 //!   (`jobs`), and a step that creates a round with that residue enters the round under search

@@ -1,4 +1,9 @@
 //! Chooses the other numbers with which the search repeats a step, a record or a property.
+//!
+//! Each gap between rounds takes each width from 1 to the period plus 1, across 2³². All gaps also
+//! become 1, and then 2²⁰. Seeded random numberings give each gap each width up to 12, and each round
+//! each residue of each modulus up to 12. Each round also takes the numbers with which actors leave
+//! round 0. These tests also expose a compared field that the renumbering omits.
 
 use fastrand::Rng;
 use itertools::{Itertools, iproduct};
