@@ -66,6 +66,11 @@ pub fn for_refinement() -> Mutants<Register> {
     itertools::concat([of_log(), of_service()])
 }
 
+/// Every mutant that can run on a register, including those that only clients reveal.
+pub fn on_registers() -> Mutants<Register> {
+    itertools::concat([without_clients(), of_service()])
+}
+
 /// The bugs that show without clients, for any state machine.
 fn of_log<M: Forged>() -> Mutants<M> {
     itertools::concat([

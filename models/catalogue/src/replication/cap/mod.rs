@@ -228,7 +228,7 @@ pub fn attack_all() -> Result<(Vec<Attacks>, Vec<Attacks>), UsageError> {
             mutants.push((it.mutant, model.object(it.instance, Some(it.mutant))?));
         }
     }
-    for it in quorate_actors::raft::mutants::without_clients() {
+    for it in quorate_actors::raft::mutants::on_registers() {
         if it.code.can_be_injected() {
             mutants.push((it.name, Box::new(raft::without_disks(&it.code))));
         }
