@@ -144,6 +144,9 @@ pub fn declared(mut check: ModelCheck<Model>, task: &Task) -> ModelCheck<Model> 
             Property::Witness(Pair(one, other)) => check.witness(name, |it| {
                 it.some_pair(level, move |a, b| (*a, *b) == (one, other))
             }),
+            Property::Witness(Predicate::SumReaches(sum)) => check.witness(name, |it| {
+                it.jointly(level, move |all, _| all.iter().copied().sum::<u8>() >= sum)
+            }),
             Property::Never(bad) if !matches!(bad, Crashed(_)) => check
                 .always(name, move |states, history| {
                     !bad.holds(&view_of_tuple(states, history))
