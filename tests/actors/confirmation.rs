@@ -22,7 +22,7 @@ const PLANTED: [(&str, &str, &str); 9] = [
 ];
 
 #[test]
-#[ignore = "slow: .ci/run runs it"]
+#[ignore = "slow: .ci/nightly runs it"]
 fn stateright_finds_a_bug_for_each_property_that_the_default_run_lets_it_confirm() {
     let mut rows = default_run();
     rows.retain(|it| it.method == Method::Stateright);
@@ -120,7 +120,7 @@ fn assert_that_stateright_finds_a_late_run_in_each(rows: Vec<Row>, count: usize)
 }
 
 #[test]
-#[ignore = "slow: .ci/run runs it"]
+#[ignore = "slow: .ci/nightly runs it"]
 fn stateright_finds_a_late_run_in_each_size_at_which_the_default_run_confirms_liveness() {
     assert_that_stateright_finds_a_late_run_in_each(default_run(), 4);
 }

@@ -30,7 +30,7 @@ impl raft::Rules for CommitsOldEntries {
 }
 
 #[test]
-#[ignore = "slow: .ci/run runs it"]
+#[ignore = "slow: .ci/nightly runs it"]
 fn the_default_checks_of_raft_find_figure_8() {
     checking_output(
         || assert_status(1, Variant::raft(&CommitsOldEntries), ""),

@@ -19,7 +19,7 @@ fn output_of(program: &str) -> String {
 }
 
 #[test]
-#[ignore = "slow: .ci/run runs it"]
+#[ignore = "slow: .ci/nightly runs it"]
 fn the_example_checks_flexible_quorums_and_measures_both_variants() {
     let text = output_of(FLEXIBLE_QUORUMS);
     assert_eq!(text.matches("passed ").count(), 3, "{text}");

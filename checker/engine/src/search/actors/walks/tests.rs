@@ -220,7 +220,7 @@ fn every_walk_is_a_run_of_the_model_and_shows_exactly_what_that_run_shows() {
 }
 
 #[test]
-#[ignore = "slow: .ci/run runs it"]
+#[ignore = "slow: .ci/nightly runs it"]
 fn each_shrunk_counterexample_is_valid_and_the_same_on_any_number_of_threads() {
     let scopes = scopes();
     let (mut late, mut stuck, mut unsafe_runs) = (0, 0, 0);
