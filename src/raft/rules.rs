@@ -95,7 +95,7 @@ pub trait Rules: Send + Sync {
         voted_for: Option<ProcessId>,
         candidate: ProcessId,
     ) -> bool {
-        asked == current && voted_for.is_none_or(|other| other == candidate)
+        asked == current && (voted_for.is_none() || voted_for == Some(candidate))
     }
 
     /// Whether the candidate's log is at least as up to date as the voter's, given their last

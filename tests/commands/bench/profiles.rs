@@ -11,8 +11,8 @@ fn each_build_profile_has_its_own_results() {
     let directory = |program| profile::own_directory(Path::new(program));
     assert_eq!(directory("target/release/build/a/1/out/protocol-1"), None);
     assert_eq!(
-        directory("target/models/build/a/2/out/protocol-2"),
-        Some("target/models/criterion".into())
+        directory("target/debug/build/a/2/out/protocol-2"),
+        Some("target/debug/criterion".into())
     );
     // Cargo puts tests where it puts benchmarks, so this notices a change of its layout.
     assert_eq!(
