@@ -2,8 +2,6 @@
 
 use std::path::Path;
 
-use quorate::protocol::Protocol;
-use quorate_actors::mutants::Mutant;
 use quorate_test_support::{Running, Text, documentation, status_and_text};
 use serde_json::Value;
 
@@ -17,7 +15,6 @@ mod flags;
 mod guide;
 mod help;
 mod instances;
-mod library;
 mod mutants;
 mod one_command_line;
 mod one_model;
@@ -26,27 +23,12 @@ mod pairs;
 mod reports;
 mod sample;
 mod scenarios;
+mod searches;
 mod simulate;
 mod sizes;
 mod spawn;
-mod state_machine;
 mod summary;
 mod variants;
-
-/// A user's copy of the service compiles outside its package.
-#[path = "../../models/actors/src/service/mod.rs"]
-#[allow(dead_code, unused_imports, unfulfilled_lint_expectations)]
-mod copied_service;
-
-/// So do copies of the four models.
-#[path = "../../models/actors/src"]
-#[allow(dead_code, unused_imports)]
-mod copied_models {
-    mod multi_paxos;
-    mod paxos;
-    mod raft;
-    mod two_phase_commit;
-}
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_quorate-actors");
 const SCRATCH: &str = env!("CARGO_TARGET_TMPDIR");
@@ -90,10 +72,6 @@ fn report(arguments: &str) -> (i32, Value) {
     let (status, text) = run(&format!("check {arguments} --format json"));
     let report = serde_json::from_str(text.lines().next().unwrap_or_default());
     (status, report.unwrap_or_else(|_| panic!("{text}")))
-}
-
-fn mutant_named<P: Protocol, R: ?Sized>(all: Vec<Mutant<P, R>>, name: &str) -> Mutant<P, R> {
-    all.into_iter().find(|it| it.name == name).unwrap()
 }
 
 fn start(arguments: &str) -> Running {

@@ -36,7 +36,7 @@ fn rounds_lose_no_state_of_either_log() {
 
 #[test]
 fn quorates_explorer_replays_a_counterexample_of_rounds() {
-    let mutant = crate::mutant_named(raft::mutants::without_clients(), "votes-twice");
+    let mutant = super::mutant_named(raft::mutants::without_clients(), "votes-twice");
     let mut size = raft::Size::default();
     (size.rounds, size.terms, size.commands) = (true, 1, 0);
     let check = raft::check(size, mutant.code);

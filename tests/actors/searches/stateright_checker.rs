@@ -81,7 +81,7 @@ fn two_phase_commit_has_the_tuples_and_the_verdicts_of_staterights_search() {
     size.participants = 2;
     assert!(compared(two_phase_commit::check(size, Code::default())).is_empty());
     size.participants = 1;
-    let mutant = crate::mutant_named(two_phase_commit::mutants::all(), "aborts-in-doubt");
+    let mutant = super::mutant_named(two_phase_commit::mutants::all(), "aborts-in-doubt");
     assert!(compared(two_phase_commit::check(size, mutant.code)).contains(&mutant.breaks));
 }
 
@@ -91,7 +91,7 @@ fn paxos_has_the_tuples_and_the_verdicts_of_staterights_search() {
     let mut size = paxos::Size::default();
     size.acceptors = 1;
     assert!(compared(paxos::check(size, Code::default())).is_empty());
-    let mutant = crate::mutant_named(paxos::mutants::all(), "keeps-own-value");
+    let mutant = super::mutant_named(paxos::mutants::all(), "keeps-own-value");
     assert!(compared(paxos::check(size, mutant.code)).contains(&mutant.breaks));
 }
 
@@ -101,7 +101,7 @@ fn raft_has_the_tuples_and_the_verdicts_of_staterights_search() {
     (size.servers, size.terms) = (2, 1);
     assert!(compared(raft::check(size, Code::default())).is_empty());
     size.commands = 0;
-    let mutant = crate::mutant_named(raft::mutants::without_clients(), "votes-twice");
+    let mutant = super::mutant_named(raft::mutants::without_clients(), "votes-twice");
     assert!(compared(raft::check(size, mutant.code)).contains(&mutant.breaks));
 }
 
@@ -112,7 +112,7 @@ fn multi_paxos_has_the_tuples_and_the_verdicts_of_staterights_search() {
     // Stateright's search ends at stabilisation, and the mutant violates more with a later ballot.
     size.early_safety = true;
     assert!(compared(multi_paxos::check(size, Code::default())).is_empty());
-    let mutant = crate::mutant_named(multi_paxos::mutants::without_clients(), "adopts-no-ops");
+    let mutant = super::mutant_named(multi_paxos::mutants::without_clients(), "adopts-no-ops");
     assert!(compared(multi_paxos::check(size, mutant.code)).contains(&mutant.breaks));
 }
 

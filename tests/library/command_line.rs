@@ -20,7 +20,7 @@ fn a_search_by_subsumption_stops_at_the_limit_on_states() {
 
 #[test]
 fn a_search_of_actors_by_subsumption_is_offered_neither_merging_nor_a_depth_bound() {
-    let test = "library::command_line::a_search_by_subsumption_stops_at_the_limit_on_states";
+    let test = "command_line::a_search_by_subsumption_stops_at_the_limit_on_states";
     let text = output_of_test(test);
     text.assert_contains_all(&["distinct apart from", "Raise the limit"]);
     text.assert_lacks("--depth");
