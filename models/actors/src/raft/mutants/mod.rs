@@ -66,7 +66,7 @@ pub fn for_refinement() -> Mutants<Register> {
     itertools::concat([of_log(), of_service()])
 }
 
-/// Every mutant that can run on a register, including those that only clients reveal.
+/// The mutants that can run on a register without leases, including those that only clients reveal.
 pub fn on_registers() -> Mutants<Register> {
     itertools::concat([without_clients(), of_service()])
 }
