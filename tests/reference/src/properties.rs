@@ -97,13 +97,6 @@ impl Property {
             1 => Actor(level(random), 0),
             _ => SumReaches(one_of(random, &[1, 1, 2, 2, 3, 4])),
         };
-        let witness = |random: &mut Rng| {
-            let one = level(random);
-            match random.u8(..3) {
-                2 => SumReaches(one + 2),
-                other => Pair(one, other),
-            }
-        };
         let id = random.usize(..case.actors.len());
         let before = random.u8(..=TOP_LEVEL);
         let after = (before + random.u8(1..=TOP_LEVEL)) % (TOP_LEVEL + 1);
@@ -128,7 +121,11 @@ impl Property {
             ("sum", Self::Never(SumReaches(random.u8(2..7)))),
             ("id", Self::Never(Id(id, level(random)))),
             ("crashed", Self::Never(Crashed(level(random)))),
-            ("witness", Self::Witness(witness(random))),
+            (
+                "witness",
+                Self::Witness(Pair(level(random), random.u8(..3))),
+            ),
+            ("joint witness", Self::Witness(SumReaches(sum + 1))),
             ("step", Self::NeverChanges(before, after)),
             ("no deadlock", Self::NoDeadlock(goal(random))),
             ("reachable", Self::StaysReachable(goal(random))),
